@@ -3,7 +3,6 @@ package io.lumeo.cli;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UndecodableTextException;
 import io.lumeo.service.HostResults;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -84,7 +83,6 @@ public enum ExitCode {
   public static ExitCode of(Throwable failure) {
     return switch (failure) {
       case StorageException known -> of(known);
-      case StorageSystemException known -> of(known);
       case UndecodableTextException _ -> USAGE;
       case NoSuchFileException _ -> NOT_FOUND;
       case FileAlreadyExistsException _ -> EXISTS;
@@ -99,35 +97,21 @@ public enum ExitCode {
 
   private static ExitCode of(StorageException failure) {
     return switch (failure) {
-      case StorageException.OutOfRange _, StorageException.InvalidArgument _ -> USAGE;
-      case StorageException.NotFound _ -> NOT_FOUND;
       case StorageException.AlreadyExists _ -> EXISTS;
-      case StorageException.Busy _ -> BUSY;
-      case StorageException.OutOfSpace _ -> OUT_OF_SPACE;
-      case StorageException.ReadOnly _, StorageException.Unsupported _ -> UNSUPPORTED;
-      case StorageException.Denied _ -> DENIED;
+      case StorageException.OutOfRange _, StorageException.InvalidArgument _ -> USAGE;
+      case StorageException.ReadOnly _ -> UNSUPPORTED;
       case StorageException.Damaged _ -> DAMAGED;
-      case StorageException.Failed _ -> UNREACHABLE;
-    };
-  }
-
-  private static ExitCode of(StorageSystemException failure) {
-    return switch (failure) {
-      case StorageSystemException.AlreadyExists _ -> EXISTS;
-      case StorageSystemException.InvalidArgument _ -> USAGE;
-      case StorageSystemException.ReadOnly _ -> UNSUPPORTED;
-      case StorageSystemException.Damaged _ -> DAMAGED;
-      case StorageSystemException.NotFound _ -> NOT_FOUND;
-      case StorageSystemException.Busy _, StorageSystemException.StalePlan _ -> BUSY;
-      case StorageSystemException.OutOfSpace _ -> OUT_OF_SPACE;
-      case StorageSystemException.Unsupported _ -> UNSUPPORTED;
-      case StorageSystemException.CommandFailed _ -> FAILED;
-      case StorageSystemException.Denied _ -> DENIED;
-      case StorageSystemException.Refused _ -> REFUSED;
-      case StorageSystemException.PartiallyApplied _ -> PARTIAL;
-      case StorageSystemException.TimedOut _ -> TIMED_OUT;
-      case StorageSystemException.Unreachable _ -> UNREACHABLE;
-      case StorageSystemException.Cancelled _ -> UNEXPECTED;
+      case StorageException.NotFound _ -> NOT_FOUND;
+      case StorageException.Busy _, StorageException.StalePlan _ -> BUSY;
+      case StorageException.OutOfSpace _ -> OUT_OF_SPACE;
+      case StorageException.Unsupported _ -> UNSUPPORTED;
+      case StorageException.CommandFailed _ -> FAILED;
+      case StorageException.Denied _ -> DENIED;
+      case StorageException.Refused _ -> REFUSED;
+      case StorageException.PartiallyApplied _ -> PARTIAL;
+      case StorageException.TimedOut _ -> TIMED_OUT;
+      case StorageException.Unavailable _ -> UNREACHABLE;
+      case StorageException.Cancelled _ -> UNEXPECTED;
     };
   }
 

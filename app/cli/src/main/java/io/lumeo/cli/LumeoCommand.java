@@ -7,7 +7,6 @@ import io.lumeo.common.text.UndecodableTextException;
 import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.SizeChange;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -357,7 +356,6 @@ public final class LumeoCommand {
       case InterruptedIOException _ ->
           "interrupted; no data was lost; run the command again to continue";
       case IOException e -> oneLine(e);
-      case StorageSystemException e -> oneLine(e);
       case UndecodableTextException e -> oneLine(e);
       default ->
           "unexpected failure: "

@@ -2,11 +2,11 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -53,19 +53,19 @@ class PoolPlanCommandsTest {
     return new TreeSet<>(List.of(tags));
   }
 
-  private String pool() throws StorageSystemException {
+  private String pool() throws StorageException {
     return system.inventory().pools().getFirst().uuid();
   }
 
-  private String uuid(String name) throws StorageSystemException {
+  private String uuid(String name) throws StorageException {
     return system.inventory().volume("pool/" + name).orElseThrow().uuid();
   }
 
-  private boolean has(String name) throws StorageSystemException {
+  private boolean has(String name) throws StorageException {
     return system.inventory().volume("pool/" + name).isPresent();
   }
 
-  private Plan plan(Change change) throws StorageSystemException {
+  private Plan plan(Change change) throws StorageException {
     var plan = system.plan(change);
     assertThat(plan.steps()).isNotEmpty();
     return plan;
@@ -187,8 +187,7 @@ class PoolPlanCommandsTest {
     assertCommands(new Change.Trash(uuid("s"), Duration.ZERO), "", "");
   }
 
-  private void assertCommands(Change change, String command, String undo)
-      throws StorageSystemException {
+  private void assertCommands(Change change, String command, String undo) throws StorageException {
     var step = plan(change).steps().getFirst();
     assertThat(String.join(" ", step.arguments())).isEqualTo(commandLine(command));
     assertThat(String.join(" ", step.undo())).isEqualTo(commandLine(undo));

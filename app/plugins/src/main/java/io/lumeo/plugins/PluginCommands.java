@@ -21,7 +21,6 @@ import io.lumeo.service.UserInteraction;
 import io.lumeo.service.local.DaemonRunnerService;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnixDomainSocketAddress;
@@ -294,8 +293,7 @@ public final class PluginCommands {
     }
 
     @Override
-    AutoCloseable start(Path socket, AttachmentService attachments)
-        throws StorageSystemException, IOException {
+    AutoCloseable start(Path socket, AttachmentService attachments) throws IOException {
       var defaults =
           new ContainerdSnapshotter.BaseLayerSpec(
               pool, Math.max(size.bytes(), fileSystem.minimumBytes()), fileSystem);

@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.RequestContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -50,18 +49,17 @@ public final class Paginator {
     /// Reads up to `limit` items after a key, or from the start.
     ///
     /// @throws IOException if the key is invalid
-    /// @throws StorageSystemException if the items cannot be read
-    List<T> read(Optional<String> after, int limit) throws IOException, StorageSystemException;
+    /// @throws StorageException if the items cannot be read
+    List<T> read(Optional<String> after, int limit) throws IOException;
   }
 
   /// Returns a page of a list that is never fully in memory; without a limit, the largest page
   /// allowed.
   ///
   /// @throws IOException if the limit or key is invalid
-  /// @throws StorageSystemException if the items cannot be read
+  /// @throws StorageException if the items cannot be read
   public static <T> ApiResponse read(
-      RequestContext call, Function<T, String> key, PageReader<T> reader)
-      throws IOException, StorageSystemException {
+      RequestContext call, Function<T, String> key, PageReader<T> reader) throws IOException {
     int limit = Math.min(limit(call), MAX_PAGE_SIZE);
     return of(call, reader.read(call.query("after"), limit + 1), key, limit);
   }

@@ -152,7 +152,7 @@ final class ServerStatusEndpoints implements EndpointGroup {
   private ApiResponse ready() throws IOException {
     var view = health();
     if (view.mode() == PoolMode.FAIL) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the pool has failed",
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}' for details"));
     }

@@ -8,7 +8,6 @@ import io.lumeo.http.ProgressListener;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger;
@@ -245,7 +244,7 @@ public final class TaskManager implements AutoCloseable {
       } catch (IOException e) {
         var isCancelled =
             e instanceof InterruptedIOException
-                || e.getCause() instanceof StorageSystemException.Cancelled;
+                || e.getCause() instanceof StorageException.Cancelled;
         end(
             isCancelled ? TaskView.State.CANCELLED : TaskView.State.FAILED,
             ErrorResponse.of(e),

@@ -13,7 +13,6 @@ import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -61,7 +60,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The resources over the real server, on a real pool.
 class RestServerTest extends RestServerTestBase {
 
-  private PlanOutcome apply(Change change) throws StorageSystemException {
+  private PlanOutcome apply(Change change) throws StorageException {
     return remote.apply(remote.plan(change), io.lumeo.common.ProgressMonitor.none());
   }
 
@@ -253,12 +252,11 @@ class RestServerTest extends RestServerTestBase {
   void failuresKeepTheirType() throws Exception {
     apply(volume("v"));
 
-    assertThatThrownBy(() -> apply(volume("v")))
-        .isInstanceOf(StorageSystemException.AlreadyExists.class);
+    assertThatThrownBy(() -> apply(volume("v"))).isInstanceOf(StorageException.AlreadyExists.class);
     assertThatThrownBy(() -> apply(new Change.Trim("none")))
-        .isInstanceOf(StorageSystemException.NotFound.class);
+        .isInstanceOf(StorageException.NotFound.class);
     assertThatThrownBy(() -> apply(volume("-v")))
-        .isInstanceOf(StorageSystemException.InvalidArgument.class);
+        .isInstanceOf(StorageException.InvalidArgument.class);
   }
 
   @Test
@@ -301,7 +299,7 @@ class RestServerTest extends RestServerTestBase {
           }
         });
     var complete = new Change.CompleteCopy(uuid("copy"));
-    assertThatThrownBy(() -> apply(complete)).isInstanceOf(StorageSystemException.class);
+    assertThatThrownBy(() -> apply(complete)).isInstanceOf(StorageException.class);
 
     var unfinished = remote.unfinishedPlans();
     assertThat(unfinished).extracting(half -> half.plan().change()).containsExactly(complete);
@@ -325,7 +323,7 @@ class RestServerTest extends RestServerTestBase {
     running("test").remove(directory);
 
     assertThatThrownBy(() -> dir.apply(plan, io.lumeo.common.ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.StalePlan.class);
+        .isInstanceOf(StorageException.StalePlan.class);
     assertThat(dir.recordsChanges()).isFalse();
   }
 
@@ -509,7 +507,7 @@ class RestServerTest extends RestServerTestBase {
     });
 
     assertThatThrownBy(() -> apply(new Change.Trim(uuid("v"))))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class)
+        .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessageEndingWith("no space for it; make some");
     assertThat(watch("POST", "/api/v1/systems/local/volumes/v/trim", "").body())
         .startsWith("{\"done\":0,")
@@ -533,7 +531,7 @@ class RestServerTest extends RestServerTestBase {
 
     var plan = remote.plan(new Change.Trim(uuid("v")));
     assertThatThrownBy(() -> remote.apply(plan, new CancelingProgressRecorder(2)))
-        .isInstanceOf(StorageSystemException.Cancelled.class);
+        .isInstanceOf(StorageException.Cancelled.class);
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
       var request =
           String.join(

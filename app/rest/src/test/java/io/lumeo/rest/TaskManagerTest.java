@@ -114,7 +114,7 @@ class TaskManagerTest {
               try {
                 end.await();
               } catch (InterruptedException e) {
-                throw new StorageException.Failed("interrupted");
+                throw new StorageException.Unavailable("interrupted");
               }
               return null;
             });

@@ -112,7 +112,7 @@ final class HttpAuditLogWriter implements RequestAuditor {
     var message = "nothing was done: " + e.getMessage();
     return audit.reserve().shortage().isPresent()
         ? new StorageException.OutOfSpace(message)
-        : new StorageException.Failed(message);
+        : new StorageException.Unavailable(message);
   }
 
   @Override

@@ -10,7 +10,6 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +44,7 @@ final class LoginCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var dir = directory == null ? defaultDirectory() : directory;
     var server =
         PoolServerClient.find(dir)

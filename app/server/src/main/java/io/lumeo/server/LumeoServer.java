@@ -8,7 +8,6 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.move.PoolDirectoryMove;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -259,8 +258,7 @@ public final class LumeoServer implements AutoCloseable {
   /// See [io.lumeo.service.move.ServedPoolMover]. The switch has its own thread, because it waits
   /// for this request.
   private PoolDirectoryMove.CopiedPool move(
-      PoolDirectoryMove.PoolMoveRequest request, ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      PoolDirectoryMove.PoolMoveRequest request, ProgressMonitor progress) throws IOException {
     if (!isMoving.compareAndSet(false, true)) {
       throw new StorageException.Busy(
           "the pool is already being moved; wait for that move, or cancel it");
@@ -272,7 +270,7 @@ public final class LumeoServer implements AutoCloseable {
       var copied = begun.copy(request.readBytesPerSecond(), progress);
       Thread.ofPlatform().name("pool move").start(() -> switchTo(begun));
       return copied;
-    } catch (StorageSystemException | IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       if (move != null) {
         close(move, e);
       }

@@ -8,9 +8,7 @@ import io.lumeo.http.CallerIdentity;
 import io.lumeo.rest.RequestAuditEvent;
 import io.lumeo.rest.RequestAuditor;
 import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -39,10 +37,10 @@ record UnauditedChangeRejector(Supplier<Throwable> cause, PendingAuditEvents eve
   StorageSystem guard(StorageSystem pool, Path directory) {
     return new ForwardingStorageSystem(pool) {
       @Override
-      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
         if (!(plan.change() instanceof Change.ExtendPoolData
             || plan.change() instanceof Change.ExtendPoolMetadata)) {
-          throw IoExceptionMapper.map("change the pool", rejection());
+          throw StorageException.withContext("change the pool", rejection());
         }
         var description =
             plan.steps().stream().map(step -> step.title()).collect(Collectors.joining("; "));
@@ -54,7 +52,7 @@ record UnauditedChangeRejector(Supplier<Throwable> cause, PendingAuditEvents eve
           result = AuditResult.DONE;
           return outcome;
         } catch (IOException e) {
-          throw IoExceptionMapper.map("record the extension", e);
+          throw StorageException.withContext("record the extension", e);
         } finally {
           events.addPoolChange("pool.extend", result, description);
         }
@@ -69,7 +67,7 @@ record UnauditedChangeRejector(Supplier<Throwable> cause, PendingAuditEvents eve
             + ComponentSupervisor.reasonOf(failure);
     return failure instanceof StorageException.OutOfSpace
         ? new StorageException.OutOfSpace(message)
-        : new StorageException.Failed(message);
+        : new StorageException.Unavailable(message);
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.NodeRestClient;
@@ -11,7 +12,6 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.DatanodeStatus.DiskStatus;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -39,7 +39,7 @@ class AddingDisksTest {
   private NodeConfiguration datanode;
 
   @BeforeEach
-  void start() throws IOException, StorageSystemException {
+  void start() throws IOException {
     cluster = ClusterFixture.start(directory, 1, 1);
     datanode = cluster.nodes().layout().node(NODE);
   }
@@ -147,7 +147,7 @@ class AddingDisksTest {
     Files.writeString(datanode.file(), Json.writePretty(keys));
   }
 
-  private List<DiskStatus> disks() throws StorageSystemException {
+  private List<DiskStatus> disks() throws StorageException {
     return cluster.administration().node(NODE).disks();
   }
 }

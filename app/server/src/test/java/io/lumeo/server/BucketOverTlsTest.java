@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
@@ -15,7 +16,6 @@ import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.RecordCopy;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,21 +33,20 @@ class BucketOverTlsTest {
   @TempDir Path directory;
 
   @Test
-  void itsAuthorityAndItsNameMustBeRight()
-      throws IOException, GeneralSecurityException, StorageSystemException {
+  void itsAuthorityAndItsNameMustBeRight() throws IOException, GeneralSecurityException {
     var ours = certificates("ours");
     var others = certificates("others");
     try (var server = new EmptyBucket(NodeCredentials.load(ours))) {
       assertThat(list(server.url(), ours)).isEmpty();
 
       assertThatThrownBy(() -> list(server.url(), others))
-          .isInstanceOf(StorageSystemException.Denied.class)
+          .isInstanceOf(StorageException.Denied.class)
           .hasMessageContaining("is not trusted");
       var address = InetAddress.getByName("localhost").getHostAddress();
       var byAddress =
           server.url().replace("localhost", address.contains(":") ? "[" + address + "]" : address);
       assertThatThrownBy(() -> list(byAddress, ours))
-          .isInstanceOf(StorageSystemException.Denied.class)
+          .isInstanceOf(StorageException.Denied.class)
           .hasMessageMatching("(?i).*is not trusted .*(subject ?alt|match).*");
     }
   }
@@ -92,7 +91,7 @@ class BucketOverTlsTest {
   }
 
   private static List<ObjectStore.ObjectSummary> list(String url, Path trusted)
-      throws StorageSystemException {
+      throws StorageException {
     var variables =
         Map.of(
             "AWS_ENDPOINT_URL",

@@ -30,7 +30,6 @@ import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
@@ -551,7 +550,7 @@ class ClusterBackupTest {
     }
   }
 
-  private static String id(ClusterFixture cluster, String volume) throws StorageSystemException {
+  private static String id(ClusterFixture cluster, String volume) throws StorageException {
     return "%013x".formatted(ReplicaLabel.key(cluster.volume(volume).uuid()));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
@@ -17,7 +18,6 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -42,21 +42,20 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
   static final int BLOCK = 256 << 10;
   static final long EXTENT = 256L << 20;
 
-  static ClusterFixture start(Path directory, int masters, int datanodes)
-      throws IOException, StorageSystemException {
+  static ClusterFixture start(Path directory, int masters, int datanodes) throws IOException {
     return start(directory, masters, datanodes, TestRpcInterceptor.NONE);
   }
 
   static ClusterFixture start(
       Path directory, int masters, int datanodes, TestRpcInterceptor interceptor)
-      throws IOException, StorageSystemException {
+      throws IOException {
     var shape =
         new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
     var layout = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     return of(InProcessCluster.start(layout, interceptor), directory);
   }
 
-  static ClusterFixture of(InProcessCluster nodes, Path directory) throws StorageSystemException {
+  static ClusterFixture of(InProcessCluster nodes, Path directory) throws StorageException {
     var options = Map.of("credentials", nodes.credentials().toString());
     return new ClusterFixture(
         nodes, new ClusterDriver().open("cluster", options, directory, InstantSource.system()));
@@ -84,15 +83,15 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     return outcome.output();
   }
 
-  Volume volume(String name) throws StorageSystemException {
+  Volume volume(String name) throws StorageException {
     return new VolumeNameResolver(system.inventory()).volumeOrSnapshot(name);
   }
 
-  PlanOutcome apply(Change change) throws StorageSystemException {
+  PlanOutcome apply(Change change) throws StorageException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
-  ClusterAdmin administration() throws StorageSystemException {
+  ClusterAdmin administration() throws StorageException {
     return ClusterAdmin.of(system);
   }
 
@@ -126,7 +125,7 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
   }
 
   /// Deletes all volumes and snapshots, including held ones.
-  void empty() throws IOException, StorageSystemException {
+  void empty() throws IOException {
     await().until(() -> system.inventory().volumes().stream().noneMatch(Volume::open));
     submit(
         system.inventory().volumes().stream()

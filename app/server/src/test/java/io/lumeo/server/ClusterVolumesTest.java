@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.SpaceUsageExplanation;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
@@ -148,8 +148,7 @@ class ClusterVolumesTest {
     cluster.write("db", 0, 7);
     var fence = new Change.Activate(cluster.volume("db").uuid(), false);
     try (var _ = cluster.connect("db")) {
-      assertThatThrownBy(() -> cluster.apply(fence))
-          .isInstanceOf(StorageSystemException.Busy.class);
+      assertThatThrownBy(() -> cluster.apply(fence)).isInstanceOf(StorageException.Busy.class);
     }
     cluster.awaitUnused("db");
 
@@ -210,18 +209,18 @@ class ClusterVolumesTest {
     long before = sequence();
 
     assertThatThrownBy(() -> cluster.apply(together("a", "taken")))
-        .isInstanceOf(StorageSystemException.AlreadyExists.class);
+        .isInstanceOf(StorageException.AlreadyExists.class);
     cluster.apply(together("a", "b"));
 
     assertThat(sequence()).isEqualTo(before + 1);
     assertThat(cluster.volume("a").createdAt()).isEqualTo(cluster.volume("b").createdAt());
   }
 
-  private long sequence() throws StorageSystemException {
+  private long sequence() throws StorageException {
     return cluster.system().inventory().pools().getFirst().sequence();
   }
 
-  private Change together(String ofData, String ofLog) throws StorageSystemException {
+  private Change together(String ofData, String ofLog) throws StorageException {
     return new Change.CreateSnapshots(
         List.of(
             new Change.CreateSnapshot(

@@ -13,7 +13,6 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.TestTimeouts;
@@ -64,7 +63,7 @@ class NodeApiIT {
   private String follower;
 
   @BeforeAll
-  void start() throws IOException, StorageSystemException {
+  void start() throws IOException {
     cluster = ClusterFixture.start(directory, 3, 2, (node, _, service) -> intercept(node, service));
     cluster.lumeo("volume create v 1M -O replicas=2");
     cluster.write("v", 0, 7);
@@ -234,7 +233,7 @@ class NodeApiIT {
 
   @Test
   @Order(4)
-  void aRebalanceMovesChunksToTheEmptierDatanode() throws IOException, StorageSystemException {
+  void aRebalanceMovesChunksToTheEmptierDatanode() throws IOException {
     var maintenance = "/api/v1/nodes/datanode-2/maintenance";
     admin(follower, "POST", maintenance);
     cluster.lumeo("volume create lopsided 2G -O replicas=1,thick");

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.pools.PoolHandoverRequest;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -57,7 +57,7 @@ class PoolHandoverTest extends LumeoServerTestBase {
           ofSnapshot) {
         assertThat(ofSnapshot.read(0, BYTES)).isEqualTo(ByteBuffer.wrap(data));
         assertThatThrownBy(() -> ofVolume.read(0, BYTES), "a client may have written to it")
-            .isInstanceOf(StorageSystemException.Busy.class)
+            .isInstanceOf(StorageException.Busy.class)
             .hasMessageContaining("run the command again");
       }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.RollingUpgrade;
@@ -11,7 +12,6 @@ import io.lumeo.cluster.driver.RollingUpgrade.UpgradeStep;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.SoftwareVersion;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -102,7 +102,7 @@ class RollingUpgradeTest {
     var plan = upgrade.plan(true);
 
     assertThatThrownBy(() -> upgrade.run(plan))
-        .isInstanceOf(StorageSystemException.PartiallyApplied.class)
+        .isInstanceOf(StorageException.PartiallyApplied.class)
         .hasMessageContainingAll("could not contact datanode-1", "left: datanode-1, datanode-2");
     assertThat(restarted).containsExactly("datanode-1");
     assertThat(cluster.administration().node("datanode-1").mode()).isEqualTo(NodeMode.IN_SERVICE);
@@ -138,7 +138,7 @@ class RollingUpgradeTest {
     var plan = upgrade.plan(true);
 
     assertThatThrownBy(() -> upgrade.run(plan))
-        .hasCauseInstanceOf(StorageSystemException.Cancelled.class);
+        .hasCauseInstanceOf(StorageException.Cancelled.class);
     assertThat(restarted).containsExactly("datanode-1");
     assertThat(cluster.administration().node("datanode-1").mode()).isEqualTo(NodeMode.IN_SERVICE);
   }
@@ -159,7 +159,7 @@ class RollingUpgradeTest {
 
   private RollingUpgrade upgrade(
       RollingUpgrade.NodeRestarter restart, Duration timeout, BooleanSupplier stopAsked)
-      throws StorageSystemException {
+      throws StorageException {
     return cluster
         .administration()
         .upgrade(new RollingUpgrade.Settings(restart, timeout, _ -> {}, stopAsked));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.ProgressActivity;
@@ -12,7 +13,6 @@ import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.move.PoolMoveService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.rig.PosixLocks;
@@ -108,7 +108,7 @@ class ServedPoolMoveTest {
         };
 
     assertThatThrownBy(() -> move(2L << 20, canceling))
-        .isInstanceOf(StorageSystemException.Cancelled.class);
+        .isInstanceOf(StorageException.Cancelled.class);
 
     await().untilAsserted(() -> assertThat(target).isEmptyDirectory());
     assertThat(server.files()).isEqualTo(PoolFiles.in(source));

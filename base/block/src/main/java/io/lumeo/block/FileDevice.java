@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// **Failed flushes.** After a failed `fdatasync` Linux marks the lost pages clean, and the next
 /// call succeeds without them. So after one failure every later flush throws
-/// [StorageException.Failed]: nothing written since the last successful flush can be assumed
+/// [StorageException.Unavailable]: nothing written since the last successful flush can be assumed
 /// durable.
 ///
 /// **Thread safety.** Flushes, write-through writes and growth are serialized, because Linux would
@@ -347,7 +347,7 @@ public final class FileDevice implements BlockDevice {
   }
 
   /// Returns null if the file system has no direct I/O.
-  private @Nullable NativeFileHandle directHandle() throws StorageException.Failed {
+  private @Nullable NativeFileHandle directHandle() throws StorageException.Unavailable {
     if (direct == null && supportsDirect) {
       synchronized (directLock) {
         if (direct == null) {
@@ -521,11 +521,11 @@ public final class FileDevice implements BlockDevice {
     return descriptor.modificationTime();
   }
 
-  private void checkNoFailedFlush() throws StorageException.Failed {
+  private void checkNoFailedFlush() throws StorageException.Unavailable {
     var lost =
         flushFailure == null && hasLostWrites ? new IOException("fdatasync failed") : flushFailure;
     if (lost != null) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "%s lost writes in an earlier failed flush; check the disk, then reopen the device"
               .formatted(path()),
           lost);
@@ -756,7 +756,7 @@ public final class FileDevice implements BlockDevice {
   private IOException failure(String verb, long offset, long lengthBytes, long negativeErrno) {
     int errno = (int) -negativeErrno;
     if (descriptor.isClosed()) {
-      return new StorageException.Failed("%s is closed; open it again".formatted(path()));
+      return new StorageException.Unavailable("%s is closed; open it again".formatted(path()));
     }
     String context = "cannot %s %s at %d+%d".formatted(verb, path(), offset, lengthBytes);
     return switch (errno) {

@@ -139,7 +139,7 @@ public final class MemoryDevice implements BlockDevice {
 
   private void check(long offset, long lengthBytes) throws StorageException {
     if (closed) {
-      throw new StorageException.Failed("the memory device is closed");
+      throw new StorageException.Unavailable("the memory device is closed");
     }
     checkRange(offset, lengthBytes);
   }

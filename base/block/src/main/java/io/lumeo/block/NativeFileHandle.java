@@ -152,7 +152,7 @@ class NativeFileHandle {
   }
 
   /// Opens the file again with `O_DIRECT`; empty if its file system does not support that.
-  Optional<NativeFileHandle> reopenDirect(int flags) throws StorageException.Failed {
+  Optional<NativeFileHandle> reopenDirect(int flags) throws StorageException.Unavailable {
     try {
       int direct =
           begin()
@@ -162,7 +162,7 @@ class NativeFileHandle {
                   0)
               : -Errno.EBADF;
       if (direct < 0 && direct != -Errno.EINVAL) {
-        throw new StorageException.Failed(
+        throw new StorageException.Unavailable(
             "cannot open %s for direct I/O: %s".formatted(path, Errno.describe(-direct)));
       }
       return direct < 0 ? Optional.empty() : Optional.of(new NativeFileHandle(direct, path));

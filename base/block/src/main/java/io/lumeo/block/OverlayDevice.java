@@ -25,7 +25,7 @@ public final class OverlayDevice implements BlockDevice {
 
   private final ReentrantLock writeLock = new ReentrantLock();
   private volatile @Nullable IOException scratchFailure;
-  private volatile StorageException.@Nullable Failed baseFailure;
+  private volatile StorageException.@Nullable Unavailable baseFailure;
   private volatile boolean closed;
 
   /// An overlay that reads as `base`. The caller closes both devices, after this one.
@@ -45,7 +45,7 @@ public final class OverlayDevice implements BlockDevice {
   }
 
   /// The error if the base became unreachable. An unreadable block does not count.
-  public Optional<StorageException.Failed> baseFailure() {
+  public Optional<StorageException.Unavailable> baseFailure() {
     return Optional.ofNullable(baseFailure);
   }
 
@@ -117,7 +117,7 @@ public final class OverlayDevice implements BlockDevice {
   private void readBase(long offset, MemorySegment target) throws IOException {
     try {
       base.read(offset, target);
-    } catch (StorageException.Failed e) {
+    } catch (StorageException.Unavailable e) {
       baseFailure = e;
       throw e;
     }
@@ -185,7 +185,7 @@ public final class OverlayDevice implements BlockDevice {
 
   private void check(long offset, long lengthBytes) throws StorageException {
     if (closed) {
-      throw new StorageException.Failed("the overlay device is closed");
+      throw new StorageException.Unavailable("the overlay device is closed");
     }
     checkRange(offset, lengthBytes);
   }

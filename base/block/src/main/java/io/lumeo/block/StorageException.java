@@ -7,6 +7,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -15,12 +16,12 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// An expected failure of a device or pool, with one subclass per cause. The message is one line
-/// that gives the failure, its subject, the reason and a fix. Any other [IOException] comes from
-/// the operating system.
+/// An expected failure of a storage operation, in any layer, with one subclass per cause. The
+/// message is one line that gives the failure, its subject, the reason and a fix. Any other
+/// [IOException] comes from the operating system, a library or a protocol.
+@SuppressWarnings("serial") // never serialized
 public abstract sealed class StorageException extends IOException
     implements ProblemDescribingException {
-  private static final long serialVersionUID = 1;
   private final transient Problem problem;
 
   private StorageException(Problem problem) {
@@ -33,15 +34,73 @@ public abstract sealed class StorageException extends IOException
     this.problem = problem;
   }
 
+  /// Returns `failure` if it is a storage exception, and otherwise converts it as [#withContext]
+  /// does.
+  public static StorageException from(String action, IOException failure) {
+    return failure instanceof StorageException known ? known : withContext(action, failure);
+  }
+
+  /// Returns an exception with the message "could not ACTION: REASON". A storage exception keeps
+  /// its type and remedies. An interruption becomes [Cancelled], and anything else [CommandFailed].
+  ///
+  /// @param action the action that failed: `take snapshot 'day'`
+  public static StorageException withContext(String action, IOException failure) {
+    var problem = ProblemDescribingException.problemOf(failure);
+    var text = "could not %s: %s".formatted(action, problem.detail());
+    var remedies = problem.remedies().toArray(Remedy[]::new);
+    return switch (failure) {
+      case StorageException known -> known.withMessage(text, remedies);
+      case InterruptedIOException _ -> new Cancelled(text);
+      default -> new CommandFailed(text, failure, remedies);
+    };
+  }
+
+  private StorageException withMessage(String text, Remedy[] remedies) {
+    return switch (this) {
+      case NotFound _ -> new NotFound(text, remedies);
+      case AlreadyExists _ -> new AlreadyExists(text, remedies);
+      case InvalidArgument _, OutOfRange _ -> new InvalidArgument(text, remedies);
+      case ReadOnly _ -> new ReadOnly(text, remedies);
+      case Refused _ -> new Refused(text, remedies);
+      case StalePlan _ -> new StalePlan(text, remedies);
+      case Busy _ -> new Busy(text, remedies);
+      case OutOfSpace full -> new OutOfSpace(text, full.missingBytes(), remedies);
+      case Denied _ -> new Denied(text, remedies);
+      case Damaged _ -> new Damaged(text, this, remedies);
+      case CommandFailed _ -> new CommandFailed(text, this, remedies);
+      case TimedOut _ -> new TimedOut(text, remedies);
+      case Unavailable _ -> new Unavailable(text, this, remedies);
+      case PartiallyApplied _ -> new PartiallyApplied(text, this, remedies);
+      case Unsupported _ -> new Unsupported(text, remedies);
+      case Cancelled _ -> new Cancelled(text, remedies);
+    };
+  }
+
   @Override
   public Problem problem() {
     return problem;
   }
 
-  /// The range is not inside the device.
-  public static final class OutOfRange extends StorageException {
-    private static final long serialVersionUID = 1;
+  /// Returns the message, which is never null.
+  @Override
+  public String getMessage() {
+    return String.valueOf(super.getMessage());
+  }
 
+  /// A check rejected the operation before it changed anything: it could lose data, or is known to
+  /// fail.
+  public static sealed class Refused extends StorageException {
+    private Refused(Problem problem) {
+      super(problem);
+    }
+
+    public Refused(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.REFUSED, "", message, remedies));
+    }
+  }
+
+  /// The range is not inside the device.
+  public static final class OutOfRange extends Refused {
     public OutOfRange(long offset, long lengthBytes, long sizeBytes) {
       super(
           Problem.of(
@@ -54,10 +113,20 @@ public abstract sealed class StorageException extends IOException
 
   /// No space is left for data or metadata, or a quota is reached.
   public static final class OutOfSpace extends StorageException {
-    private static final long serialVersionUID = 1;
+    private final long missingBytes;
 
     public OutOfSpace(String message, Remedy... remedies) {
+      this(message, 0, remedies);
+    }
+
+    public OutOfSpace(String message, long missingBytes, Remedy... remedies) {
       super(Problem.of(ProblemCode.OUT_OF_SPACE, "", message, remedies));
+      this.missingBytes = missingBytes;
+    }
+
+    /// The space that the operation lacks; 0 if unknown.
+    public long missingBytes() {
+      return missingBytes;
     }
 
     /// Whether `failure` or any of its causes has this type.
@@ -77,18 +146,14 @@ public abstract sealed class StorageException extends IOException
   }
 
   /// The device or pool is read-only.
-  public static final class ReadOnly extends StorageException {
-    private static final long serialVersionUID = 1;
-
+  public static final class ReadOnly extends Refused {
     public ReadOnly(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.READ_ONLY, "", message, remedies));
     }
   }
 
   /// An argument, such as a name, size or option, is invalid.
-  public static final class InvalidArgument extends StorageException {
-    private static final long serialVersionUID = 1;
-
+  public static final class InvalidArgument extends Refused {
     public InvalidArgument(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.INVALID_ARGUMENT, "", message, remedies));
     }
@@ -96,17 +161,13 @@ public abstract sealed class StorageException extends IOException
 
   /// The named object does not exist.
   public static final class NotFound extends StorageException {
-    private static final long serialVersionUID = 1;
-
     public NotFound(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.NOT_FOUND, "", message, remedies));
     }
   }
 
   /// The object to create already exists.
-  public static final class AlreadyExists extends StorageException {
-    private static final long serialVersionUID = 1;
-
+  public static final class AlreadyExists extends Refused {
     public AlreadyExists(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.ALREADY_EXISTS, "", message, remedies));
     }
@@ -114,16 +175,14 @@ public abstract sealed class StorageException extends IOException
 
   /// The object is in use by another process, an open device or another operation.
   public static final class Busy extends StorageException {
-    private static final long serialVersionUID = 1;
-
     public Busy(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.BUSY, "", message, remedies));
     }
   }
 
-  /// Permission is denied: the files belong to another user, or the credentials are wrong.
+  /// Permission is denied: root is required, the files belong to another user, or the credentials
+  /// are wrong.
   public static final class Denied extends StorageException {
-    private static final long serialVersionUID = 1;
     private static final String ROOT = "root";
 
     public Denied(String message, Remedy... remedies) {
@@ -160,10 +219,27 @@ public abstract sealed class StorageException extends IOException
     }
   }
 
-  /// The data is corrupt or in an unrecognized format.
-  public static final class Damaged extends StorageException {
-    private static final long serialVersionUID = 1;
+  /// A command or system call failed.
+  public static sealed class CommandFailed extends StorageException {
+    private CommandFailed(Problem problem) {
+      super(problem);
+    }
 
+    private CommandFailed(Problem problem, Throwable cause) {
+      super(problem, cause);
+    }
+
+    public CommandFailed(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.COMMAND_FAILED, "", message, remedies));
+    }
+
+    public CommandFailed(String message, Throwable cause, Remedy... remedies) {
+      super(Problem.of(ProblemCode.COMMAND_FAILED, "", message, remedies), cause);
+    }
+  }
+
+  /// Data or metadata is corrupt, missing or in an unrecognized format.
+  public static final class Damaged extends CommandFailed {
     public Damaged(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.DAMAGED, "", message, remedies));
     }
@@ -173,25 +249,49 @@ public abstract sealed class StorageException extends IOException
     }
   }
 
-  /// The operation is not supported in this mode or by this type of device.
+  /// The device or system does not support the operation, or not in its present mode.
   public static final class Unsupported extends StorageException {
-    private static final long serialVersionUID = 1;
-
     public Unsupported(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.UNSUPPORTED, "", message, remedies));
     }
   }
 
-  /// The device or pool has failed or is closed, and accepts no more I/O.
-  public static final class Failed extends StorageException {
-    private static final long serialVersionUID = 1;
-
-    public Failed(String message, Remedy... remedies) {
+  /// The device, pool or system accepts no requests: it has failed, is closed or is unreachable.
+  public static final class Unavailable extends StorageException {
+    public Unavailable(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.FAILED, "", message, remedies));
     }
 
-    public Failed(String message, Throwable cause, Remedy... remedies) {
+    public Unavailable(String message, Throwable cause, Remedy... remedies) {
       super(Problem.of(ProblemCode.FAILED, "", message, remedies), cause);
+    }
+  }
+
+  /// The pool has changed since the plan was created; plan again.
+  public static final class StalePlan extends StorageException {
+    public StalePlan(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.MOVED, "", message, remedies));
+    }
+  }
+
+  /// The operation timed out. Its outcome is unknown until the next inventory.
+  public static final class TimedOut extends StorageException {
+    public TimedOut(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.DEADLINE_EXCEEDED, "", message, remedies));
+    }
+  }
+
+  /// The operation is partially applied and could be neither finished nor rolled back.
+  public static final class PartiallyApplied extends StorageException {
+    public PartiallyApplied(String message, Throwable cause, Remedy... remedies) {
+      super(Problem.of(ProblemCode.PARTIAL, "", message, remedies), cause);
+    }
+  }
+
+  /// The operation was cancelled on request.
+  public static final class Cancelled extends StorageException {
+    public Cancelled(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.FAILED, "", message, remedies));
     }
   }
 }

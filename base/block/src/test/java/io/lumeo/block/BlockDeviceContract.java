@@ -176,10 +176,10 @@ abstract class BlockDeviceContract {
     device.close();
     device.close();
     var one = Arena.ofAuto().allocate(1);
-    assertThatThrownBy(() -> device.read(0, one)).isInstanceOf(StorageException.Failed.class);
-    assertThatThrownBy(() -> device.write(0, one)).isInstanceOf(StorageException.Failed.class);
-    assertThatThrownBy(device::flush).isInstanceOf(StorageException.Failed.class);
-    assertThatThrownBy(() -> device.discard(0, 1)).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(() -> device.read(0, one)).isInstanceOf(StorageException.Unavailable.class);
+    assertThatThrownBy(() -> device.write(0, one)).isInstanceOf(StorageException.Unavailable.class);
+    assertThatThrownBy(device::flush).isInstanceOf(StorageException.Unavailable.class);
+    assertThatThrownBy(() -> device.discard(0, 1)).isInstanceOf(StorageException.Unavailable.class);
   }
 
   record Extent(long offset, long length, ExtentState state) {}

@@ -57,7 +57,7 @@ class BufferedFileDeviceTest extends BlockDeviceContract {
         device.write(i * 8192L, page);
       }
       assertThatThrownBy(device::flush).hasMessageContaining("EIO");
-      assertThatThrownBy(device::flush).isInstanceOf(StorageException.Failed.class);
+      assertThatThrownBy(device::flush).isInstanceOf(StorageException.Unavailable.class);
     }
   }
 

@@ -79,11 +79,11 @@ class FileDeviceErrorsTest {
         .hasMessageContaining("EIO");
     kernel.syncAnswer = 0;
     assertThatThrownBy(device::flush)
-        .isInstanceOf(StorageException.Failed.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessageContaining("lost writes in an earlier failed flush")
         .hasRootCauseMessage("cannot flush %s at 0+%d: input/output error (EIO)", path, SIZE);
     assertThatThrownBy(() -> device.writeThrough(0, bytes(10)))
-        .isInstanceOf(StorageException.Failed.class);
+        .isInstanceOf(StorageException.Unavailable.class);
     device.read(0, bytes(10));
   }
 
@@ -91,7 +91,7 @@ class FileDeviceErrorsTest {
   void aFailedWriteThroughIsNeverForgotten() {
     kernel.writeDurablyAnswer = -Errno.EIO;
     assertThatThrownBy(() -> device.writeThrough(0, bytes(10))).hasMessageContaining("EIO");
-    assertThatThrownBy(device::flush).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(device::flush).isInstanceOf(StorageException.Unavailable.class);
   }
 
   /// Linux reports lost writes once per open file: of two concurrent flushes one fails, and the

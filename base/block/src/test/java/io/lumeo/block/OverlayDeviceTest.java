@@ -40,7 +40,7 @@ class OverlayDeviceTest extends BlockDeviceContract {
     try (var overlay = new OverlayDevice(base, new MemoryDevice(SIZE))) {
       base.close();
       assertThatThrownBy(() -> overlay.write(1, MemorySegment.ofArray(new byte[1])))
-          .isInstanceOf(StorageException.Failed.class);
+          .isInstanceOf(StorageException.Unavailable.class);
 
       assertThat(overlay.baseFailure()).isPresent();
       assertThat(overlay.scratchFailure()).isEmpty();

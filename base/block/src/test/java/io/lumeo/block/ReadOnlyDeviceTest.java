@@ -32,7 +32,7 @@ class ReadOnlyDeviceTest {
       assertThatThrownBy(() -> view.writeZeroes(0, 1, WriteZeroesMode.MAY_PUNCH))
           .isInstanceOf(StorageException.ReadOnly.class);
     }
-    assertThatThrownBy(other::flush).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(other::flush).isInstanceOf(StorageException.Unavailable.class);
   }
 
   @Test

@@ -117,7 +117,7 @@ public record Cryptsetup(CommandRunner commands, String device, String name) {
   }
 
   private StorageException failure(CommandResult result) {
-    return new StorageException.Failed(
+    return new StorageException.Unavailable(
         "cryptsetup cannot set the key of '%s': %s".formatted(name, result.errorLine()));
   }
 
@@ -127,7 +127,7 @@ public record Cryptsetup(CommandRunner commands, String device, String name) {
           HostCommand.of(Stream.concat(command.stream(), options.stream()).toList())
               .withTimeout(TIMEOUT));
     } catch (HostCommandException e) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "cannot set the key of '%s': %s".formatted(name, e.getMessage()), e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -60,7 +60,7 @@ public record FileSystemTools(ExternalToolRunner tools) {
       return Optional.empty();
     }
     if (result.exitCode() != 0 || result.output().isEmpty()) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "cannot identify the content of %s (blkid exited with %d); inspect it with 'wipefs %1$s'"
               .formatted(device, result.exitCode()));
     }
@@ -127,7 +127,7 @@ public record FileSystemTools(ExternalToolRunner tools) {
             "util-linux",
             MountSandbox.inMount(type, options, device.toString(), directory, List.of("true")));
     if (result.exitCode() != 0) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "cannot replay the journal of the %s on %s: %s; check a clone with fsck"
               .formatted(type, device, result.reason()));
     }

@@ -136,7 +136,7 @@ public final class FuseMount implements Closeable {
     } catch (AccessDeniedException _) {
       throw StorageException.Denied.forPath(directory);
     } catch (FileSystemException e) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "cannot read %s: %s; if it is a stale mount, remove it with 'fusermount3 -u'"
               .formatted(directory, e.getReason()),
           e);
@@ -179,7 +179,7 @@ public final class FuseMount implements Closeable {
   }
 
   private StorageException unmountFailed(String reason) {
-    return new StorageException.Failed(
+    return new StorageException.Unavailable(
         "stopped serving %s but cannot unmount it: %s; try 'umount'".formatted(directory, reason));
   }
 

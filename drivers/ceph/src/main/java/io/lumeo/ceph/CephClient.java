@@ -1,20 +1,20 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.TimedOut;
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.TimedOut;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,31 +110,31 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     return HostCommand.of(Stream.concat(line.stream(), Stream.of("--format", "json")).toList());
   }
 
-  CephJsonValue queryJson(List<String> line) throws StorageSystemException {
+  CephJsonValue queryJson(List<String> line) throws StorageException {
     return queryJson(jsonCommand(line));
   }
 
-  CephJsonValue queryJson(HostCommand query) throws StorageSystemException {
+  CephJsonValue queryJson(HostCommand query) throws StorageException {
     return CephJsonValue.parse(query.program(), expectSuccess(query));
   }
 
   /// Returns a client with these commands prefetched; see [CommandRunner#prefetch].
-  CephClient prefetch(List<HostCommand> batch) throws StorageSystemException {
+  CephClient prefetch(List<HostCommand> batch) throws StorageException {
     return call(() -> new CephClient(commands.prefetch(batch), settings));
   }
 
   /// Runs a command and returns its result regardless of the exit status.
-  CommandResult run(HostCommand command) throws StorageSystemException {
+  CommandResult run(HostCommand command) throws StorageException {
     return call(() -> commands.run(command));
   }
 
   /// Runs a command and returns its output. A non-zero status or truncated output is an error.
-  String expectSuccess(HostCommand command) throws StorageSystemException {
+  String expectSuccess(HostCommand command) throws StorageException {
     return output(command, run(command));
   }
 
   /// Like [#expectSuccess], for a command that has already run.
-  String output(HostCommand command, CommandResult result) throws StorageSystemException {
+  String output(HostCommand command, CommandResult result) throws StorageException {
     if (!result.succeeded()) {
       throw toFailure(command, result);
     }
@@ -146,7 +146,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     return result.stdout();
   }
 
-  StorageSystemException toFailure(HostCommand command, CommandResult result) {
+  StorageException toFailure(HostCommand command, CommandResult result) {
     if (INTERRUPTED.contains(result.exitCode())) {
       return new CommandFailed(
           "%s on %s was interrupted by a signal; Ceph reported no error"
@@ -176,9 +176,9 @@ record CephClient(CommandRunner commands, CephSettings settings) {
       case 5 -> hasNoKey ? denied : new CommandFailed(message);
       case 16 -> new Busy(message);
       case 17 -> new AlreadyExists(message);
-      case 28, 122 -> new OutOfSpace(message, 0);
+      case 28, 122 -> new OutOfSpace(message);
       case 110 ->
-          new Unreachable(
+          new Unavailable(
               "%s; check that a majority of the monitors are up and reachable from that host"
                   .formatted(message));
       default -> new CommandFailed(message);
@@ -201,7 +201,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     T execute() throws HostCommandException, InterruptedException;
   }
 
-  private <T> T call(Call<T> call) throws StorageSystemException {
+  private <T> T call(Call<T> call) throws StorageException {
     try {
       return call.execute();
     } catch (HostCommandException e) {
@@ -209,7 +209,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
       throw switch (e) {
         case HostCommandException.NotStarted _ -> new CommandFailed(message, e);
         case HostCommandException.TimedOut _, HostCommandException.Stuck _ -> new TimedOut(message);
-        case HostCommandException.Unreachable _ -> new Unreachable(message, e);
+        case HostCommandException.Unreachable _ -> new Unavailable(message, e);
       };
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,8 +43,7 @@ record CephClusterStats(Map<Long, PoolSpace> spaces, List<HealthCheck> checks) {
   /// A health check as Ceph reports it.
   record HealthCheck(String code, String summary, List<String> details) {}
 
-  static CephClusterStats parse(CephJsonValue df, CephJsonValue health)
-      throws StorageSystemException {
+  static CephClusterStats parse(CephJsonValue df, CephJsonValue health) throws StorageException {
     var spaces = new HashMap<Long, PoolSpace>();
     for (var pool : df.at("pools").elements()) {
       var poolStats = pool.at("stats");
@@ -70,14 +69,14 @@ record CephClusterStats(Map<Long, PoolSpace> spaces, List<HealthCheck> checks) {
     return new CephClusterStats(spaces, checks);
   }
 
-  private static String message(CephJsonValue entry) throws StorageSystemException {
+  private static String message(CephJsonValue entry) throws StorageException {
     var text = entry.at("message").text().replaceAll("[^\\x20-\\x7e]", "?");
     return text.length() <= MAX_MESSAGE_LENGTH ? text : text.substring(0, MAX_MESSAGE_LENGTH) + "…";
   }
 
   /// Returns a copy corrected by the totals of `ceph pg dump pools`. `ceph df` divides by the
   /// replicas that are up, so a pool would appear to grow whenever an OSD is down.
-  CephClusterStats withPoolTotals(CephJsonValue totals) throws StorageSystemException {
+  CephClusterStats withPoolTotals(CephJsonValue totals) throws StorageException {
     var steady = new HashMap<>(spaces);
     for (var pool : totals.at("pool_stats").elements()) {
       var total = pool.at("stat_sum");

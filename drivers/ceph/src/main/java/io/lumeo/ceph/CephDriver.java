@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ public final class CephDriver implements StorageDriver {
   @Override
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageSystemException {
+      throws StorageException {
     return open(name, options, state, clock, VolumeFileSystemInspector.NONE);
   }
 
@@ -68,7 +68,7 @@ public final class CephDriver implements StorageDriver {
       Path state,
       InstantSource clock,
       VolumeFileSystemInspector host)
-      throws StorageSystemException {
+      throws StorageException {
     var settings = CephSettings.of(name, options);
     return new CephStorageSystem(
         name,
@@ -82,7 +82,7 @@ public final class CephDriver implements StorageDriver {
   /// Opens a cluster through the given host, ignoring the `client` and `privileges` options.
   ///
   /// @param inspector inspects volumes on that host
-  /// @throws StorageSystemException if an option is invalid
+  /// @throws StorageException if an option is invalid
   public static StorageSystem openOnHost(
       CommandRunner host,
       String name,
@@ -90,7 +90,7 @@ public final class CephDriver implements StorageDriver {
       Path state,
       InstantSource clock,
       VolumeFileSystemInspector inspector)
-      throws StorageSystemException {
+      throws StorageException {
     return new CephStorageSystem(
         name,
         new CephClient(host, CephSettings.of(name, options)),

@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -54,7 +54,7 @@ record CephHealthChecker(
   /// @param versions the output of `ceph versions`
   /// @param unused the last access time of each unused image, by uuid
   HealthCheckResult diagnose(CephJsonValue versions, Map<String, Instant> unused)
-      throws StorageSystemException {
+      throws StorageException {
     scan.stats().checks().stream()
         .filter(check -> !REDUNDANT_CHECKS.contains(check.code()) && !concernsListedPools(check))
         .forEach(this::check);
@@ -207,7 +207,7 @@ record CephHealthChecker(
                         "When maintenance is finished, run: {command}", "osd", "unset", flag))));
   }
 
-  private void checkVersions(CephJsonValue daemons) throws StorageSystemException {
+  private void checkVersions(CephJsonValue daemons) throws StorageException {
     var counts = new TreeSet<String>();
     for (var version : daemons.fieldNames()) {
       counts.add(

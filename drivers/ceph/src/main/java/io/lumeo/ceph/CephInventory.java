@@ -1,5 +1,9 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.TimedOut;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
@@ -8,10 +12,6 @@ import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.TimedOut;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
@@ -61,7 +61,7 @@ record CephInventory(
       OsdMap map,
       CephClusterStats stats,
       boolean withSizes)
-      throws StorageSystemException {
+      throws StorageException {
     var scan =
         new CephInventory(
             now,

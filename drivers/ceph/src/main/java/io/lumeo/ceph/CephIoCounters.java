@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.OperationCounters;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ final class CephIoCounters {
   /// @param totals empty if no manager responds
   /// @param namespaces the managed ones; only default namespaces get counters
   static IoSample of(Optional<CephJsonValue> totals, List<RbdNamespace> namespaces)
-      throws StorageSystemException {
+      throws StorageException {
     if (totals.isEmpty()) {
       return new IoSample(
           List.of(),
@@ -45,7 +45,7 @@ final class CephIoCounters {
   }
 
   private static OperationCounters operation(CephJsonValue total, String field)
-      throws StorageSystemException {
+      throws StorageException {
     return new OperationCounters(
         total.at(field).asLong(), total.at(field + "_kb").asLong() << 10, null, List.of());
   }

@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;

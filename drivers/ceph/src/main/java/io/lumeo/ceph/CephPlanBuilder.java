@@ -2,10 +2,10 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -79,7 +79,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageSystemException {
+  protected VolumeRef volume(String uuid) throws StorageException {
     var imageListing = forImage(uuid).listing;
     return imageListing.ref(imageListing.get(uuid));
   }
@@ -90,12 +90,12 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   }
 
   @Override
-  protected boolean isInNativeTrash(String uuid) throws StorageSystemException {
+  protected boolean isInNativeTrash(String uuid) throws StorageException {
     return listing.get(uuid).image().inRbdTrash();
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageSystemException {
+  protected void checkRemovable(String uuid) throws StorageException {
     var item = listing.get(uuid);
     if (!item.isRemovable()) {
       throw new Refused(
@@ -107,7 +107,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   }
 
   @Override
-  protected void update(VolumeNameAndTagUpdate update) throws StorageSystemException {
+  protected void update(VolumeNameAndTagUpdate update) throws StorageException {
     var item = touch(update.uuid());
     var name = update.storedName();
     var old = item.label();
@@ -150,7 +150,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   /// Ceph's snapshots cannot outlive their image, so an image with snapshots is emptied and hidden,
   /// and removed with the last of them.
   @Override
-  protected CephPlanBuilder remove(String uuid) throws StorageSystemException {
+  protected CephPlanBuilder remove(String uuid) throws StorageException {
     var item = touch(uuid);
     var image = item.image();
     if (image.inRbdTrash()) {
@@ -207,7 +207,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   // --- validation
 
   /// Records that the plan reads or changes a volume, and returns it.
-  RbdVolume touch(String uuid) throws StorageSystemException {
+  RbdVolume touch(String uuid) throws StorageException {
     var item = listing.get(uuid);
     addVolume(uuid);
     shared.touched.add(item);
@@ -216,7 +216,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   }
 
   /// Like [#touch], for a volume that Ceph's tools must find by name.
-  RbdVolume requireUsable(String uuid) throws StorageSystemException {
+  RbdVolume requireUsable(String uuid) throws StorageException {
     var item = touch(uuid);
     if (item.image().inRbdTrash()) {
       VolumeTags.checkNotInTrash(item.tags());
@@ -225,7 +225,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   }
 
   /// Like [#touch], for an image that will be written.
-  RbdVolume requireWritable(String uuid) throws StorageSystemException {
+  RbdVolume requireWritable(String uuid) throws StorageException {
     checkWritable(uuid);
     return touch(uuid);
   }
@@ -304,7 +304,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
             .toArray(String[]::new));
   }
 
-  private void renameInCeph(RbdVolume item, String name) throws StorageSystemException {
+  private void renameInCeph(RbdVolume item, String name) throws StorageException {
     var _ = item.spec();
     rename(item.path(), item.key(), "rename '%s' to '%s'".formatted(item.name(), name), name, true);
   }
@@ -394,8 +394,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
         throw new OutOfSpace(
             ("pool %s is full and accepts only deletions; raise its quota, add an OSD, or"
                     + " delete a snapshot with --now")
-                .formatted(pool.name()),
-            0);
+                .formatted(pool.name()));
       }
     }
   }

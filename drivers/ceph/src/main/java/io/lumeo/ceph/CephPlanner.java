@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.TrashPlanner;
@@ -29,7 +29,7 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     return new Unsupported("change '%s' is not supported on Ceph".formatted(change.kind()));
   }
 
-  void plan(Change change) throws StorageSystemException {
+  void plan(Change change) throws StorageException {
     VolumeOption.checkNone(change);
     builder.checkContent(change);
     var creation = new RbdCreationPlanner(builder, probe);
@@ -63,7 +63,7 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   }
 
   private void rollBack(Change.RollBack change, RbdCreationPlanner creation, TrashPlanner<?> trash)
-      throws StorageSystemException {
+      throws StorageException {
     var volume = builder.requireWritable(change.volume());
     var snapshot = builder.requireUsable(change.snapshot());
     if (!snapshot.isSnapshot() || !snapshot.image().equals(volume.image())) {

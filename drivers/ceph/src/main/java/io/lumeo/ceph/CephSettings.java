@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.common.text.ProcessText;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.util.List;
 import java.util.Map;
@@ -79,8 +79,7 @@ record CephSettings(
   }
 
   /// Volumes are inspected on the host that runs the Ceph tools.
-  VolumeFileSystemInspector inspector(VolumeFileSystemInspector here)
-      throws StorageSystemException {
+  VolumeFileSystemInspector inspector(VolumeFileSystemInspector here) throws StorageException {
     return client.isEmpty() && !sudo ? here : here.forHost(client.isEmpty() ? null : client, sudo);
   }
 

@@ -1,10 +1,10 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.TimedOut;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.TimedOut;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,11 +66,11 @@ final class CephStateReader {
     this.dataPools = new RbdImageAttributeCache(directory.resolve("data-pools"));
   }
 
-  OsdMap osdMap() throws StorageSystemException {
+  OsdMap osdMap() throws StorageException {
     return OsdMap.parse(client.queryJson(client.ceph("osd", "dump")));
   }
 
-  CephClusterStats stats() throws StorageSystemException {
+  CephClusterStats stats() throws StorageException {
     var df = CephClient.jsonCommand(client.ceph("df"));
     var health = CephClient.jsonCommand(client.ceph("health", "detail"));
     var host = client.prefetch(List.of(df, health));
@@ -90,7 +90,7 @@ final class CephStateReader {
   }
 
   /// Empty if no manager responds or the user lacks manager capabilities.
-  Optional<CephJsonValue> poolTotals() throws StorageSystemException {
+  Optional<CephJsonValue> poolTotals() throws StorageException {
     var query =
         CephClient.jsonCommand(client.ceph("pg", "dump", "pools")).withTimeout(MANAGER_TIMEOUT);
     try {
@@ -106,8 +106,7 @@ final class CephStateReader {
   /// Returns the namespaces of the managed pools.
   ///
   /// @param warnings receives a message for each one skipped
-  List<RbdNamespace> namespaces(OsdMap map, Consumer<String> warnings)
-      throws StorageSystemException {
+  List<RbdNamespace> namespaces(OsdMap map, Consumer<String> warnings) throws StorageException {
     var wanted = client.settings().pools();
     for (var name : wanted) {
       if (map.pool(name).isEmpty()) {
@@ -154,7 +153,7 @@ final class CephStateReader {
   /// Reads only the images of these paths, at a few processes each. Snapshot labels are read only
   /// for the named snapshots.
   RbdNamespaceListing read(OsdMap map, RbdNamespace namespace, List<String> paths)
-      throws StorageSystemException {
+      throws StorageException {
     var images = new ArrayList<RbdImage>();
     var labels = new HashMap<String, RbdVolumeLabel>();
     for (var name : paths.stream().map(RbdVolume::imageIn).distinct().toList()) {
@@ -185,7 +184,7 @@ final class CephStateReader {
   /// Rereads these items of a listing. For an item that `rbd` cannot find by name, only the label
   /// is reread.
   RbdNamespaceListing refresh(OsdMap map, RbdNamespaceListing seen, List<RbdVolume> items)
-      throws StorageSystemException {
+      throws StorageException {
     var namespace = seen.namespace();
     var paths = items.stream().filter(RbdVolume::isFoundByPath).map(RbdVolume::path).toList();
     var all = new ArrayList<>(read(map, namespace, paths).all());
@@ -199,7 +198,7 @@ final class CephStateReader {
         namespace, all, List.of(), seen.unreadable(), seen.isNameTaken());
   }
 
-  private RbdVolumeLabel label(RbdNamespace namespace, String key) throws StorageSystemException {
+  private RbdVolumeLabel label(RbdNamespace namespace, String key) throws StorageException {
     var command = HostCommand.of(client.rados(namespace, "getomapval", RbdVolumeLabel.OBJECT, key));
     var result = client.run(command);
     if (NO_KEY.matcher(result.stdout() + result.stderr()).find()) {
@@ -214,7 +213,7 @@ final class CephStateReader {
   }
 
   /// Lists an entire namespace, which opens every image.
-  RbdNamespaceListing list(OsdMap map, RbdNamespace namespace) throws StorageSystemException {
+  RbdNamespaceListing list(OsdMap map, RbdNamespace namespace) throws StorageException {
     if (!client.settings().manages(namespace.pool())) {
       return RbdNamespaceListing.empty(namespace);
     }
@@ -267,7 +266,7 @@ final class CephStateReader {
 
   private List<RbdImage> withDataPools(
       OsdMap map, RbdNamespace namespace, List<RbdImage> images, List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     if (!map.mayHaveDataPool(namespace.pool())) {
       return images;
     }
@@ -296,7 +295,7 @@ final class CephStateReader {
 
   /// Returns the data pool for a pool's new images, if it is a different pool.
   Optional<OsdMap.RadosPool> defaultDataPool(OsdMap map, OsdMap.RadosPool pool)
-      throws StorageSystemException {
+      throws StorageException {
     if (map.mayHaveDataPool(pool)) {
       for (var option :
           client.queryJson(client.rbd("config", "pool", "list", pool.name())).elements()) {
@@ -314,7 +313,7 @@ final class CephStateReader {
   }
 
   private List<RbdImage> trashed(RbdNamespace namespace, CephJsonValue rows)
-      throws StorageSystemException {
+      throws StorageException {
     var names = new LinkedHashMap<String, String>();
     for (var row : rows.elements()) {
       names.put(row.at("id").text(), row.at("name").text());
@@ -338,7 +337,7 @@ final class CephStateReader {
     return images;
   }
 
-  private CephJsonValue infoById(RbdNamespace namespace, String id) throws StorageSystemException {
+  private CephJsonValue infoById(RbdNamespace namespace, String id) throws StorageException {
     return queryIfExists(
         client.rbd(
             "info",
@@ -351,7 +350,7 @@ final class CephStateReader {
   }
 
   /// Returns the known creation times of snapshots taken by other tools, by key.
-  Map<String, Instant> snapshotTimes(RbdNamespaceListing listing) throws StorageSystemException {
+  Map<String, Instant> snapshotTimes(RbdNamespaceListing listing) throws StorageException {
     var images = new LinkedHashMap<String, RbdImage>();
     listing.all().stream()
         .filter(it -> it.isSnapshot() && it.label().createdAt() == null && it.isAddressable())
@@ -372,7 +371,7 @@ final class CephStateReader {
   }
 
   private Map<String, Long> snapshotTimes(RbdNamespace namespace, RbdImage image)
-      throws StorageSystemException {
+      throws StorageException {
     var times = new HashMap<String, Long>();
     for (var row :
         queryIfExists(client.rbd("snap", "ls", namespace.spec(image.name()))).elements()) {
@@ -387,7 +386,7 @@ final class CephStateReader {
   ///
   /// @param warnings receives a message for each image with an invalid object map
   Map<String, Long> writtenBytes(RbdNamespace namespace, Consumer<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     var du = client.rbd("du", "--pool", namespace.pool().name(), "--namespace", namespace.name());
     var written = new HashMap<String, Long>();
     var query = withListingLimits(CephClient.jsonCommand(du));
@@ -411,12 +410,12 @@ final class CephStateReader {
   }
 
   /// Returns `rbd info`; absent if the image does not exist.
-  CephJsonValue info(RbdVolume item) throws StorageSystemException {
+  CephJsonValue info(RbdVolume item) throws StorageException {
     return queryIfExists(client.rbd("info", item.spec()));
   }
 
   /// The addresses of the clients that have an image open for writing.
-  List<String> watchers(RbdVolume image) throws StorageSystemException {
+  List<String> watchers(RbdVolume image) throws StorageException {
     var addresses = new ArrayList<String>();
     for (var watcher :
         client.queryJson(client.rbd("status", image.spec())).at("watchers").elements()) {
@@ -430,7 +429,7 @@ final class CephStateReader {
   /// @param useObjectMap whether to trust the object map instead of checking every object
   boolean isUnchangedSince(
       RbdNamespace namespace, String image, String snapshot, boolean useObjectMap)
-      throws StorageSystemException {
+      throws StorageException {
     var diff =
         new ArrayList<>(client.rbd("diff", "--from-snap=" + snapshot, namespace.spec(image)));
     if (useObjectMap) {
@@ -442,12 +441,12 @@ final class CephStateReader {
         .isEmpty();
   }
 
-  private CephJsonValue queryIfExists(List<String> line) throws StorageSystemException {
+  private CephJsonValue queryIfExists(List<String> line) throws StorageException {
     return CephJsonValue.parse("rbd", runIfExists(client, CephClient.jsonCommand(line)).orElse(""));
   }
 
   private static Optional<String> runIfExists(CephClient host, HostCommand command)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return Optional.of(host.expectSuccess(command));
     } catch (NotFound _) {

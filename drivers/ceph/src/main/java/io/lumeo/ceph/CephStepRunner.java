@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.TimedOut;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.TimedOut;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
@@ -72,7 +72,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
   }
 
   @Override
-  public void refresh() throws StorageSystemException {
+  public void refresh() throws StorageException {
     for (var entry : listings.entrySet()) {
       entry.setValue(locations.list(map, entry.getValue().namespace()));
     }
@@ -80,7 +80,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
 
   /// Rereads a step's images until a read completes under fresh leases, since a [#refresh] may have
   /// outlasted them. No other Lumeo instance can then change them before the step starts.
-  private void refreshUnderLease(CephPlanStep step) throws StorageSystemException {
+  private void refreshUnderLease(CephPlanStep step) throws StorageException {
     var seen =
         step.targets().stream()
             .map(CephPlanStep.Target::namespace)
@@ -127,7 +127,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
   }
 
   /// Renews the leases and returns whether any had to be reacquired.
-  private boolean renew() throws StorageSystemException {
+  private boolean renew() throws StorageException {
     boolean wasOld = false;
     for (var lease : leases) {
       wasOld |= lease.renew();
@@ -215,7 +215,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
   /// Commands use names, which may now refer to another image. The image may also be held or in
   /// use.
   @Override
-  public Optional<String> blockingReason(CephPlanStep step) throws StorageSystemException {
+  public Optional<String> blockingReason(CephPlanStep step) throws StorageException {
     isStale |= renew();
     if (!isStale || step.key().isEmpty()) {
       return Optional.empty();
@@ -268,7 +268,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
 
   @Override
   public void run(CephPlanStep step, ProgressMonitor progress)
-      throws StepFailedException, StorageSystemException {
+      throws StepFailedException, StorageException {
     if (isSuperseded(step)) {
       return;
     }
@@ -303,7 +303,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
   }
 
   /// The rollback may have completed after Lumeo exited, and the image may have been used since.
-  private void takeSafetySnapshot(CephPlanStep step) throws StorageSystemException {
+  private void takeSafetySnapshot(CephPlanStep step) throws StorageException {
     var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).shortId();
     if (listing(step).byPath(path).isEmpty()) {
       client.expectSuccess(
@@ -314,8 +314,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
             .formatted(spec(step, path)));
   }
 
-  private void verifyConsistent(CephPlanStep step)
-      throws StepFailedException, StorageSystemException {
+  private void verifyConsistent(CephPlanStep step) throws StepFailedException, StorageException {
     int last = step.targets().size() - 1;
     for (var target :
         step.targets().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
@@ -333,7 +332,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
   }
 
   /// Ids are never reused, so a leftover label is harmless. A full pool would block.
-  private void removeLabel(RbdNamespaceListing listing, String key) throws StorageSystemException {
+  private void removeLabel(RbdNamespaceListing listing, String key) throws StorageException {
     var namespace = listing.namespace();
     boolean isLabeled =
         listing.byKey(key).filter(item -> !item.label().equals(RbdVolumeLabel.NONE)).isPresent();
@@ -346,7 +345,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
 
   /// Keeps created volumes that have since received a hold.
   @Override
-  public void rollBack(CephPlanStep step) throws StorageSystemException {
+  public void rollBack(CephPlanStep step) throws StorageException {
     refreshUnderLease(step);
     var free = affectedItems(step).stream().filter(it -> !VolumeTags.isHeld(it.tags())).toList();
     if (step.action() == CephPlanStep.Action.GROUP_SNAPSHOT) {
@@ -360,8 +359,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
     }
   }
 
-  private HostCommand command(CephPlanStep step, List<String> arguments)
-      throws StorageSystemException {
+  private HostCommand command(CephPlanStep step, List<String> arguments) throws StorageException {
     var line = new ArrayList<>(arguments);
     if (line.contains(CephPlanStep.NEW_KEY)) {
       line.set(line.indexOf(CephPlanStep.NEW_KEY), keyOfNew(step));
@@ -373,7 +371,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
     };
   }
 
-  private String keyOfNew(CephPlanStep step) throws StorageSystemException {
+  private String keyOfNew(CephPlanStep step) throws StorageException {
     var names = step.path().split("@", 2);
     var id = client.queryJson(client.rbd("info", spec(step, names[0]))).at("id").text();
     if (names.length == 1) {

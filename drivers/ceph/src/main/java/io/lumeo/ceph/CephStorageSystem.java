@@ -1,13 +1,13 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
@@ -114,16 +114,16 @@ final class CephStorageSystem implements StorageSystem {
   // --- inventory
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return scan(true).inventory(name, client);
   }
 
   @Override
-  public Inventory basicInventory() throws StorageSystemException {
+  public Inventory basicInventory() throws StorageException {
     return scan(false).inventory(name, client);
   }
 
-  private CephInventory scan(boolean withSizes) throws StorageSystemException {
+  private CephInventory scan(boolean withSizes) throws StorageException {
     var now = clock.instant();
     var map = refreshMap();
     var poll = lastPoll;
@@ -140,14 +140,14 @@ final class CephStorageSystem implements StorageSystem {
     return scan;
   }
 
-  private CephInventory cachedScan() throws StorageSystemException {
+  private CephInventory cachedScan() throws StorageException {
     var scan = lastScan;
     return scan == null ? scan(false) : scan;
   }
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     var scan = scan(true);
     var inventory = scan.inventory(name, client);
     var diagnosis =
@@ -158,7 +158,7 @@ final class CephStorageSystem implements StorageSystem {
 
   /// Samples pools only.
   @Override
-  public List<UsageSample> usage() throws StorageSystemException {
+  public List<UsageSample> usage() throws StorageException {
     var namespaces = cachedScan().pools();
     var poll = poll();
     return namespaces.stream()
@@ -170,11 +170,11 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+  public IoSample ioCounters(Inventory seen) throws StorageException {
     return CephIoCounters.of(reader.poolTotals(), cachedScan().pools());
   }
 
-  private CachedStats poll() throws StorageSystemException {
+  private CachedStats poll() throws StorageException {
     var poll = lastPoll;
     var now = clock.instant();
     if (poll == null || isExpired(poll.takenAt())) {
@@ -185,23 +185,23 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   /// Reads the current state of a volume.
-  private RbdVolume item(String uuid) throws StorageSystemException {
+  private RbdVolume item(String uuid) throws StorageException {
     return locations.read(recentMap(), List.of(uuid)).getFirst().get(uuid);
   }
 
-  private OsdMap recentMap() throws StorageSystemException {
+  private OsdMap recentMap() throws StorageException {
     var recent = lastMap;
     return recent == null || isExpired(recent.takenAt()) ? refreshMap() : recent.map();
   }
 
-  private OsdMap refreshMap() throws StorageSystemException {
+  private OsdMap refreshMap() throws StorageException {
     var map = reader.osdMap();
     lastMap = new CachedOsdMap(clock.instant(), map);
     return map;
   }
 
   /// Uses the cached OSD map, unless a pool is full or the change concerns a quota.
-  private OsdMap mapFor(Change change) throws StorageSystemException {
+  private OsdMap mapFor(Change change) throws StorageException {
     var map = recentMap();
     boolean matters =
         change instanceof Change.ExtendPoolData
@@ -214,7 +214,7 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageException {
     var map = recentMap();
     var fields = new LinkedHashMap<String, @Nullable Object>();
     var listing = locations.read(map, List.of(uuid)).getFirst();
@@ -247,21 +247,21 @@ final class CephStorageSystem implements StorageSystem {
 
   /// A client that has not written yet holds no lock, and only watches the image.
   @Override
-  public boolean isInUse(String volume) throws StorageSystemException {
+  public boolean isInUse(String volume) throws StorageException {
     return probe().user(item(volume)).isPresent();
   }
 
   // --- space
 
   @Override
-  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return spaces(
         locations.list(recentMap(), List.of(pool)).getFirst(), _ -> true, ProgressMonitor.none());
   }
 
   private List<ReclaimableSnapshotSpace> spaces(
       RbdNamespaceListing listing, Predicate<RbdVolume> wanted, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return histories(listing, wanted, progress).stream()
         .flatMap(it -> it.spaces().stream())
         .toList();
@@ -270,7 +270,7 @@ final class CephStorageSystem implements StorageSystem {
   /// Measures the images that have a matching snapshot.
   private List<RbdObjectHistory> histories(
       RbdNamespaceListing listing, Predicate<RbdVolume> wanted, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var images =
         listing.all().stream()
             .filter(RbdVolume::isSnapshot)
@@ -295,7 +295,7 @@ final class CephStorageSystem implements StorageSystem {
   /// measured, because `rbd diff` reports the parent's data as their own.
   @Override
   public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var listings = scan(false).listings();
     var all = listings.stream().flatMap(listing -> listing.all().stream()).toList();
     var parents = all.stream().map(it -> it.image().parent()).collect(Collectors.toSet());
@@ -328,7 +328,7 @@ final class CephStorageSystem implements StorageSystem {
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var map = recentMap();
     if (volumes.stream().anyMatch(uuid -> locations.namespaceOf(map, uuid).isEmpty())) {
       scan(false);
@@ -354,7 +354,7 @@ final class CephStorageSystem implements StorageSystem {
   // --- content
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     var listings =
         locations.read(recentMap(), base == null ? List.of(snapshot) : List.of(snapshot, base));
     var newer = listings.getFirst().get(snapshot);
@@ -366,14 +366,14 @@ final class CephStorageSystem implements StorageSystem {
 
   /// No client can write to an RBD snapshot.
   @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     var found = item(snapshot);
     return found.isSnapshot() ? List.of(new VolumeRange(0, found.sizeBytes())) : List.of();
   }
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     var item = item(volume);
     BlockDeviceRangeChannel.checkAccess(item.name(), item.tags(), writable);
     return new RbdExtentChannel(client, streams, item, parts, writable);
@@ -381,7 +381,7 @@ final class CephStorageSystem implements StorageSystem {
 
   @Override
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     return inspections().inspect(request, progress);
   }
 
@@ -402,7 +402,7 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     return planFromCurrentState(change, newPlanId(), mapFor(change)).draft().plan();
   }
 
@@ -410,7 +410,7 @@ final class CephStorageSystem implements StorageSystem {
       List<RbdNamespaceListing> listings, ExecutablePlan<CephPlanStep> draft) {}
 
   private PlanningResult planFromCurrentState(Change change, PlanId id, OsdMap map)
-      throws StorageSystemException {
+      throws StorageException {
     var subjects = CephPlanner.subjects(change);
     var listings = locations.read(map, subjects);
     var probe = probe();
@@ -424,7 +424,7 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     var scan = lastScan;
     if (scan == null) {
       return StorageSystem.super.preview(change);
@@ -439,7 +439,7 @@ final class CephStorageSystem implements StorageSystem {
     return draft(change, newPlanId(), scan.map(), List.copyOf(listings.values()), probe).plan();
   }
 
-  private RbdImageUsageProbe probe() throws StorageSystemException {
+  private RbdImageUsageProbe probe() throws StorageException {
     return new RbdImageUsageProbe(reader, RbdDeviceMapping.read(client, recentMap().fsid()));
   }
 
@@ -449,7 +449,7 @@ final class CephStorageSystem implements StorageSystem {
       OsdMap map,
       List<RbdNamespaceListing> listings,
       RbdImageUsageProbe probe)
-      throws StorageSystemException {
+      throws StorageException {
     var builder = new CephPlanBuilder(id, client, probe, locks.inspectorTag(), listings);
     new CephPlanner(builder, probe).plan(change);
     return builder.finish(name, change, map.epoch());
@@ -458,7 +458,7 @@ final class CephStorageSystem implements StorageSystem {
   /// Replans, and applies the plan only if it is unchanged. Changes to other images, which are
   /// frequent in a cluster, do not invalidate it.
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     if (!plan.system().equals(name)
         || !PlanId.isValid(plan.id())
         || !plan.pool().matches("[0-9a-f-]+")) {
@@ -477,7 +477,7 @@ final class CephStorageSystem implements StorageSystem {
 
   private PlanOutcome run(
       Plan plan, OsdMap map, List<RbdNamespaceLease> leases, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var replanned = planFromCurrentState(plan.change(), new PlanId(plan.id()), map);
     var draft = replanned.draft();
     plan.checkSameAs(draft.plan());
@@ -498,13 +498,13 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
     return unfinishedPlans(basicInventory());
   }
 
   /// Returns journaled plans that no process is running, and the clones of killed inspections.
   @Override
-  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
     var all = new ArrayList<UnfinishedPlan>();
     for (var interrupted : journal.unfinished()) {
       try (var idle = locks.local().tryAcquire(interrupted.plan().pool(), name).orElse(null)) {
@@ -536,8 +536,7 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
     if (CloneBasedInspector.isLeftover(plan) && journal.unfinished(plan.plan().id()).isEmpty()) {
       return inspections().removeLeftover(plan);
     }
@@ -545,18 +544,17 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
     return resume(plan, progress, PlanExecutor::undo);
   }
 
   private interface ResumeAction {
-    PlanOutcome run(PlanExecutor<CephPlanStep> execution) throws StorageSystemException;
+    PlanOutcome run(PlanExecutor<CephPlanStep> execution) throws StorageException;
   }
 
   private PlanOutcome resume(
       UnfinishedPlan interrupted, ProgressMonitor progress, ResumeAction action)
-      throws StorageSystemException {
+      throws StorageException {
     var plan = interrupted.plan();
     var begun = journal.loadForResume(plan.id());
     if (begun.isEmpty()) {

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +44,7 @@ record OsdMap(
     }
   }
 
-  static OsdMap parse(CephJsonValue dump) throws StorageSystemException {
+  static OsdMap parse(CephJsonValue dump) throws StorageException {
     var pools = new ArrayList<RadosPool>();
     for (var pool : dump.at("pools").elements()) {
       pools.add(
@@ -86,7 +86,7 @@ record OsdMap(
     return pools.stream().anyMatch(pool -> pool.isForRbd() && pool.id() != own.id());
   }
 
-  private static Set<String> parseFlags(CephJsonValue list) throws StorageSystemException {
+  private static Set<String> parseFlags(CephJsonValue list) throws StorageException {
     return new TreeSet<>(List.of(list.text().split(",", -1)));
   }
 }

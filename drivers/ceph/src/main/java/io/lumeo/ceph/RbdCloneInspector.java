@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -25,7 +25,7 @@ record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeFileSy
       RbdVolume clone,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var socket = directory(inspection) + "/nbd";
     client.expectSuccess(HostCommand.of("mkdir", "--mode=700", directory(inspection)));
     try {
@@ -68,17 +68,17 @@ record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeFileSy
       String address,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return host.inspect(inspection, address, request, progress);
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageSystemException {
+  public void removeLeftover(String inspection) throws StorageException {
     host.removeLeftover(inspection);
     stop(inspection);
   }
 
-  private void stop(String inspection) throws StorageSystemException {
+  private void stop(String inspection) throws StorageException {
     // It fails if that server has ended already.
     var _ =
         client.run(

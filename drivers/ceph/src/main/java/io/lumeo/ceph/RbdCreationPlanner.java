@@ -1,10 +1,10 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemFreeze;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /// Plans the creation of images, snapshots, clones and replicated snapshots.
 record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
-  void createVolume(Change.CreateVolume change) throws StorageSystemException {
+  void createVolume(Change.CreateVolume change) throws StorageException {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();
     }
@@ -29,7 +29,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     builder.publish(path, change.name(), label);
   }
 
-  private void create(String path, String name, long sizeBytes) throws StorageSystemException {
+  private void create(String path, String name, long sizeBytes) throws StorageException {
     var pool = builder.listing().namespace().pool();
     if (!builder.client().settings().manages(pool)) {
       throw new Refused(
@@ -59,7 +59,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     }
   }
 
-  void createSnapshots(List<Change.CreateSnapshot> changes) throws StorageSystemException {
+  void createSnapshots(List<Change.CreateSnapshot> changes) throws StorageException {
     var all = new ArrayList<PlannedSnapshot>();
     for (var change : changes) {
       if (change.store() != null) {
@@ -106,7 +106,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   /// Ceph's group snapshots cannot be cloned before release 19, so this takes ordinary snapshots in
   /// sequence. They are consistent if no image but the last is written meanwhile. Locally mounted
   /// images are frozen; the others are compared afterwards, and one that is in use comes last.
-  private void addGroupSnapshotStep(List<PlannedSnapshot> all) throws StorageSystemException {
+  private void addGroupSnapshotStep(List<PlannedSnapshot> all) throws StorageException {
     var frozen = new ArrayList<CephPlanStep.Target>();
     var others = new ArrayDeque<CephPlanStep.Target>();
     var line = new ArrayList<String>();
@@ -138,7 +138,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
             builder.client().rbd("snap", "rm", "--no-progress")));
   }
 
-  void createClone(Change.CreateClone change) throws StorageSystemException {
+  void createClone(Change.CreateClone change) throws StorageException {
     if (change.setsQuota()) {
       throw unsupportedAttribute();
     }
@@ -190,7 +190,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
 
   /// The replicated snapshots of a volume belong to one hidden image, which also receives the next.
   /// If that image no longer matches the base, a clone of the base is used instead.
-  void beginCopy(Change.BeginCopy change) throws StorageSystemException {
+  void beginCopy(Change.BeginCopy change) throws StorageException {
 
     var created = builder.newLabel(builder.newCopy(change));
     var label =
@@ -221,7 +221,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  void sealCopy(String uuid, boolean complete) throws StorageSystemException {
+  void sealCopy(String uuid, boolean complete) throws StorageException {
     var image = builder.requireUsable(uuid);
     var tags = new TreeSet<>(image.label().tags());
     if (!VolumeTags.isIncompleteCopy(tags)) {

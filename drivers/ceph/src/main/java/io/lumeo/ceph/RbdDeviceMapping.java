@@ -1,12 +1,12 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,7 +31,7 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
 
   /// Reads the mappings of one cluster, keyed by spec.
   static Map<String, RbdDeviceMapping> read(CephClient client, String fsid)
-      throws StorageSystemException {
+      throws StorageException {
     var kernel = CephClient.jsonCommand(client.rbd("device", "list"));
     var nbd = CephClient.jsonCommand(client.rbd("device", "list", "--device-type", "nbd"));
     var host = client.prefetch(List.of(kernel, nbd));
@@ -59,8 +59,7 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
   }
 
   /// Returns the cluster id and image id; empty unless it is a kernel RBD device.
-  private static List<String> idsOf(CephClient client, String device)
-      throws StorageSystemException {
+  private static List<String> idsOf(CephClient client, String device) throws StorageException {
     if (!device.matches("/dev/rbd\\d+")) {
       return List.of();
     }
@@ -70,7 +69,7 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
     return ids.succeeded() ? ids.stdout().lines().toList() : List.of();
   }
 
-  private static String spec(CephJsonValue row) throws StorageSystemException {
+  private static String spec(CephJsonValue row) throws StorageException {
     var namespace = row.at("namespace").textOr("");
     var snapshot = row.at("snap").textOr(""); // none is "-" for the kernel, "" for rbd-nbd
     return row.at("pool").text()
@@ -79,11 +78,11 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
         + (snapshot.isEmpty() || snapshot.equals("-") ? "" : "@" + snapshot);
   }
 
-  private static MountTable parse(String output) throws StorageSystemException {
+  private static MountTable parse(String output) throws StorageException {
     try {
       return MountTable.parse(output);
     } catch (InvalidJsonException e) {
-      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()), e);
+      throw new StorageException.CommandFailed(String.valueOf(e.getMessage()), e);
     }
   }
 

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
@@ -42,8 +42,7 @@ record RbdDiffCalculator(CephClient client) {
   }
 
   /// Returns the smallest range that covers all differences between a snapshot and a base.
-  static DiffRange range(RbdVolume snapshot, @Nullable RbdVolume base)
-      throws StorageSystemException {
+  static DiffRange range(RbdVolume snapshot, @Nullable RbdVolume base) throws StorageException {
     var older = base != null && isOlder(base, snapshot) ? base.snapshot() : null;
     return older == null
         ? new DiffRange(snapshot.spec(), "", 0, false)
@@ -59,7 +58,7 @@ record RbdDiffCalculator(CephClient client) {
 
   /// Ceph compares only with an older snapshot of the same image. Against any other base, all that
   /// the snapshot holds counts as written, and all else that the base holds as emptied.
-  SnapshotDelta delta(RbdVolume snapshot, @Nullable RbdVolume base) throws StorageSystemException {
+  SnapshotDelta delta(RbdVolume snapshot, @Nullable RbdVolume base) throws StorageException {
     for (var item : base == null ? List.of(snapshot) : List.of(snapshot, base)) {
       if (!item.isSnapshot()) {
         throw new Unsupported(
@@ -79,7 +78,7 @@ record RbdDiffCalculator(CephClient client) {
     return new SnapshotDelta(own.written(), VolumeRange.subtract(held, own.written()));
   }
 
-  SnapshotDelta diff(DiffRange range, long sizeBytes) throws StorageSystemException {
+  SnapshotDelta diff(DiffRange range, long sizeBytes) throws StorageException {
     var written = new ArrayList<VolumeRange>();
     var emptied = new ArrayList<VolumeRange>();
     var query =
@@ -110,7 +109,7 @@ record RbdDiffCalculator(CephClient client) {
 
   /// Reads the objects that changed between the consecutive snapshots of an image.
   RbdObjectHistory history(RbdNamespaceListing listing, RbdVolume image, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var line =
         new ArrayList<>(
             listing.all().stream()

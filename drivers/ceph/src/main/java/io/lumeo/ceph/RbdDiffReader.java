@@ -2,9 +2,9 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -49,8 +49,7 @@ final class RbdDiffReader implements AutoCloseable {
 
   private long gapEnd;
 
-  RbdDiffReader(CephClient client, RbdDiffCalculator.DiffRange range)
-      throws StorageSystemException {
+  RbdDiffReader(CephClient client, RbdDiffCalculator.DiffRange range) throws StorageException {
     this.range = range;
     try {
       pipe = Pipe.open();
@@ -83,8 +82,7 @@ final class RbdDiffReader implements AutoCloseable {
   }
 
   /// Reads into a zero-filled array.
-  void read(long offset, byte[] target, int targetOffset, int lengthBytes)
-      throws StorageSystemException {
+  void read(long offset, byte[] target, int targetOffset, int lengthBytes) throws StorageException {
     position = offset + lengthBytes;
     try {
       requireNoGapFrom(offset);
@@ -119,7 +117,7 @@ final class RbdDiffReader implements AutoCloseable {
     }
   }
 
-  private void nextRecord() throws IOException, StorageSystemException {
+  private void nextRecord() throws IOException {
     byte tag = next(1).get();
     switch (tag) {
       case 'f', 't' -> in.skipNBytes(Integer.toUnsignedLong(next(Integer.BYTES).getInt()));
@@ -155,14 +153,14 @@ final class RbdDiffReader implements AutoCloseable {
   }
 
   /// Returns the command's error if it failed, otherwise the parse error.
-  private StorageSystemException failure(IOException cause) {
+  private StorageException failure(IOException cause) {
     try {
       if (cause instanceof EOFException && in.read() < 0) {
         export.get();
       }
       return readFailure(cause);
     } catch (ExecutionException | IOException e) {
-      return e.getCause() instanceof StorageSystemException failure ? failure : readFailure(cause);
+      return e.getCause() instanceof StorageException failure ? failure : readFailure(cause);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return readFailure(cause);
@@ -171,7 +169,7 @@ final class RbdDiffReader implements AutoCloseable {
     }
   }
 
-  private StorageSystemException readFailure(IOException cause) {
+  private StorageException readFailure(IOException cause) {
     return new CommandFailed(
         "cannot read the export of %s: %s".formatted(range.spec(), cause.getMessage()), cause);
   }

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import java.time.Duration;
@@ -63,7 +63,7 @@ final class RbdDiffStreamCache {
   /// the entire image. A backup reads the surroundings of each change, which are in the same
   /// object.
   RbdDiffCalculator.DiffRange rangeFor(RbdVolume item, List<VolumeRange> parts)
-      throws StorageSystemException {
+      throws StorageException {
     var cached = incrementalDelta(item);
     if (cached != null && !cached.contains(parts) && !cached.range().wholeObjects()) {
       var wider = cached.range().inWholeObjects();
@@ -78,7 +78,7 @@ final class RbdDiffStreamCache {
 
   /// The item's last delta, if its older snapshot still has the same name; or null.
   private synchronized @Nullable CachedDelta incrementalDelta(RbdVolume item)
-      throws StorageSystemException {
+      throws StorageException {
     var cached = deltas.get(item.uuid());
     boolean isCurrent =
         cached != null
@@ -92,7 +92,7 @@ final class RbdDiffStreamCache {
 
   /// Returns a stream that can read that offset. The caller closes or releases it.
   RbdDiffReader acquire(RbdVolume item, RbdDiffCalculator.DiffRange range, long offset)
-      throws StorageSystemException {
+      throws StorageException {
     var left = idleStreams.remove(item.uuid());
     if (left != null) {
       if (left.stream.canRead(range, offset)) {

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -43,7 +43,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
       RbdVolume item,
       List<VolumeRange> parts,
       boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     this.client = client;
     this.streams = streams;
     this.item = item;
@@ -67,7 +67,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageException {
     flush();
     var bytes = new byte[lengthBytes];
     int done = 0;
@@ -100,7 +100,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+  public void write(long position, ByteBuffer bytes) throws StorageException {
     var rest = bytes.duplicate();
     for (var piece : pieces(position, rest.remaining())) {
       var data = new byte[(int) piece.lengthBytes()];
@@ -114,7 +114,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public void zero() throws StorageSystemException {
+  public void zero() throws StorageException {
     for (var part : parts) {
       writeRecordHeader(RbdDiffReader.ZEROES, part);
     }
@@ -135,7 +135,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   }
 
   /// Zeroes are written like other bytes, so that every object that [#digest] asks for is there.
-  private void flush() throws StorageSystemException {
+  private void flush() throws StorageException {
     if (records.size() > 0) {
       closeStream();
       var diff =
@@ -154,7 +154,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   /// the first byte for every batch. Extents that were never written fail verification and are
   /// transferred.
   @Override
-  public byte[] digest() throws StorageSystemException {
+  public byte[] digest() throws StorageException {
     flush();
     var info = writable ? client.queryJson(client.rbd("info", item.spec())) : null;
     if (info != null && !info.at("stripe_count").isPresent()) {
@@ -167,7 +167,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
     return digest.finish();
   }
 
-  private byte[] digestOfObjects(CephJsonValue info) throws StorageSystemException {
+  private byte[] digestOfObjects(CephJsonValue info) throws StorageException {
     long objectBytes = info.at("object_size").asLong();
     var prefix = info.at("block_name_prefix").text();
     var pieces = new StringBuilder();
@@ -204,7 +204,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     flush();
     if (stream != null) {
       streams.release(item, stream, parts.getLast().end());

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ record RbdImage(
 
   /// Parses `rbd ls --long`, which has a row per image and snapshot. Obsolete format 1 images have
   /// no id and are skipped.
-  static List<RbdImage> parse(CephJsonValue rows) throws StorageSystemException {
+  static List<RbdImage> parse(CephJsonValue rows) throws StorageException {
     var snapshots = new HashMap<String, List<RbdSnapshot>>();
     var heads = new ArrayList<CephJsonValue>();
     for (var row : rows.elements()) {
@@ -68,7 +68,7 @@ record RbdImage(
 
   /// Parses `rbd info` and `rbd snap ls`, which do not report locks.
   static RbdImage parse(String name, CephJsonValue info, List<CephJsonValue> rows, OsdMap map)
-      throws StorageSystemException {
+      throws StorageException {
     var snapshots = new ArrayList<RbdSnapshot>();
     for (var row : rows) {
       snapshots.add(
@@ -94,7 +94,7 @@ record RbdImage(
     return new RbdImage(id, name, sizeBytes, parent, locked, inRbdTrash, snapshots, pool);
   }
 
-  private static String parent(CephJsonValue parent) throws StorageSystemException {
+  private static String parent(CephJsonValue parent) throws StorageException {
     if (!parent.isPresent()) {
       return "";
     }

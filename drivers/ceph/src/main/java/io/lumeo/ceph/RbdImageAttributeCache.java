@@ -3,7 +3,7 @@ package io.lumeo.ceph;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toMap;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ final class RbdImageAttributeCache {
   interface AttributeLoader {
     /// Returns the value for the key and any others from the same query; empty if the image no
     /// longer exists.
-    Map<String, Long> load(String key) throws StorageSystemException;
+    Map<String, Long> load(String key) throws StorageException;
   }
 
   /// @param directory has a file for each namespace
@@ -45,7 +45,7 @@ final class RbdImageAttributeCache {
   /// Returns the values available so far for these keys, and evicts all other keys.
   Map<String, Long> lookUp(
       RbdNamespace namespace, Collection<String> keys, int maxQueries, AttributeLoader loader)
-      throws StorageSystemException {
+      throws StorageException {
     var before = known.computeIfAbsent(namespace.uuid(), this::load);
     var all = new HashMap<>(before);
     var wanted = new HashMap<String, Long>();

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ final class RbdImageLocationCache {
 
   /// Reads the namespaces that are or contain these uuids, in order, each with only the requested
   /// images.
-  List<RbdNamespaceListing> read(OsdMap map, List<String> uuids) throws StorageSystemException {
+  List<RbdNamespaceListing> read(OsdMap map, List<String> uuids) throws StorageException {
     var wanted = new LinkedHashMap<RbdNamespace, List<String>>();
     for (var uuid : uuids) {
       var namespace = namespaceOf(map, uuid);
@@ -69,7 +69,7 @@ final class RbdImageLocationCache {
   }
 
   /// Like [#read], but with all images. Other namespaces are searched only for uncached uuids.
-  List<RbdNamespaceListing> list(OsdMap map, List<String> uuids) throws StorageSystemException {
+  List<RbdNamespaceListing> list(OsdMap map, List<String> uuids) throws StorageException {
     var listings = new LinkedHashMap<RbdNamespace, RbdNamespaceListing>();
     for (var uuid : uuids) {
       var known = namespaceOf(map, uuid);
@@ -82,7 +82,7 @@ final class RbdImageLocationCache {
   }
 
   /// Returns the namespaces that are or contain these uuids.
-  List<RbdNamespace> namespaces(OsdMap map, List<String> uuids) throws StorageSystemException {
+  List<RbdNamespace> namespaces(OsdMap map, List<String> uuids) throws StorageException {
     var found = new LinkedHashSet<RbdNamespace>();
     for (var uuid : uuids) {
       var known = namespaceOf(map, uuid);
@@ -91,7 +91,7 @@ final class RbdImageLocationCache {
     return List.copyOf(found);
   }
 
-  private RbdNamespaceListing search(OsdMap map, String uuid) throws StorageSystemException {
+  private RbdNamespaceListing search(OsdMap map, String uuid) throws StorageException {
     for (var namespace : reader.namespaces(map, _ -> {})) {
       var listing = list(map, namespace);
       if (listing.contains(uuid)) {
@@ -102,7 +102,7 @@ final class RbdImageLocationCache {
   }
 
   /// Lists one namespace and updates the cache.
-  RbdNamespaceListing list(OsdMap map, RbdNamespace namespace) throws StorageSystemException {
+  RbdNamespaceListing list(OsdMap map, RbdNamespace namespace) throws StorageException {
     var listing = reader.list(map, namespace);
     var byUuid = new HashMap<String, ImageLocation>();
     listing.volumes().forEach(item -> byUuid.put(item.uuid(), ImageLocation.of(item)));

@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ record RbdImageUsageProbe(
   }
 
   /// Returns a known client of the volume. Ceph does not report remote readers of a snapshot.
-  Optional<String> user(RbdVolume item) throws StorageSystemException {
+  Optional<String> user(RbdVolume item) throws StorageException {
     var device = mapping(item).map(RbdDeviceMapping::device);
     if (device.isPresent() || item.isSnapshot() || item.image().inRbdTrash()) {
       return device;
@@ -33,7 +33,7 @@ record RbdImageUsageProbe(
     return reader.watchers(item).stream().findFirst();
   }
 
-  void checkNotInUse(RbdVolume item) throws StorageSystemException {
+  void checkNotInUse(RbdVolume item) throws StorageException {
     var user = user(item);
     if (user.isPresent()) {
       throw new Busy(
@@ -43,7 +43,7 @@ record RbdImageUsageProbe(
   }
 
   /// Whether a snapshot's image is unchanged since the snapshot.
-  boolean imageMatchesSnapshot(RbdVolume snapshot) throws StorageSystemException {
+  boolean imageMatchesSnapshot(RbdVolume snapshot) throws StorageException {
     return snapshot.sizeBytes() == snapshot.image().sizeBytes()
         && (reader == null
             || reader.isUnchangedSince(

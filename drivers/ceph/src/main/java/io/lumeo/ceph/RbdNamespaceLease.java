@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -44,7 +44,7 @@ final class RbdNamespaceLease implements AutoCloseable {
   /// @throws Busy if another host still holds the lease after the timeout
   static RbdNamespaceLease acquire(
       CephClient client, RbdNamespace namespace, LeaseHolder holder, InstantSource clock)
-      throws StorageSystemException {
+      throws StorageException {
     var lease = new RbdNamespaceLease(client, namespace, holder, clock);
     lease.acquire();
     return lease;
@@ -53,7 +53,7 @@ final class RbdNamespaceLease implements AutoCloseable {
   /// Reacquires the lease if it is older than [#RENEW_AFTER], since `rados` cannot extend a lock.
   ///
   /// @return whether others may have changed the namespace meanwhile
-  boolean renew() throws StorageSystemException {
+  boolean renew() throws StorageException {
     if (Duration.between(acquiredAt, clock.instant()).abs().compareTo(RENEW_AFTER) < 0) {
       return false;
     }
@@ -61,7 +61,7 @@ final class RbdNamespaceLease implements AutoCloseable {
     return true;
   }
 
-  private void acquire() throws StorageSystemException {
+  private void acquire() throws StorageException {
     var retries = new RetryWindow(holder.timeout(), RETRY_INTERVAL);
     while (!tryAcquire()) {
       if (!release() && !retries.awaitNextAttempt()) {
@@ -73,7 +73,7 @@ final class RbdNamespaceLease implements AutoCloseable {
     }
   }
 
-  private boolean tryAcquire() throws StorageSystemException {
+  private boolean tryAcquire() throws StorageException {
     acquiredAt = clock.instant();
     try {
       run(
@@ -92,7 +92,7 @@ final class RbdNamespaceLease implements AutoCloseable {
   /// clears a lock left by a killed process of this state directory.
   ///
   /// @return whether the lock had this holder's cookie
-  private boolean release() throws StorageSystemException {
+  private boolean release() throws StorageException {
     for (var locker : client.queryJson(line("info")).at("lockers").elements()) {
       if (locker.at("cookie").text().equals(holder.cookie())) {
         try {
@@ -106,7 +106,7 @@ final class RbdNamespaceLease implements AutoCloseable {
     return false;
   }
 
-  private void run(String verb, String... more) throws StorageSystemException {
+  private void run(String verb, String... more) throws StorageException {
     client.expectSuccess(HostCommand.of(line(verb, more)));
   }
 
@@ -120,7 +120,7 @@ final class RbdNamespaceLease implements AutoCloseable {
   public void close() {
     try {
       release();
-    } catch (StorageSystemException _) {
+    } catch (StorageException _) {
       // The lock expires anyway, and this error must not hide the change's result.
     }
   }

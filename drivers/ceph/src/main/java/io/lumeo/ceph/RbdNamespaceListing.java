@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.StateFileWriter;
@@ -33,14 +33,14 @@ record RbdNamespaceLockManager(
   private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(30);
 
   interface LockedAction<T> {
-    T run(List<RbdNamespaceLease> leases) throws StorageSystemException;
+    T run(List<RbdNamespaceLease> leases) throws StorageException;
   }
 
   /// Takes no lease in a full pool, where it would block and no labels can be written.
   ///
   /// @param useLeases whether to take leases
   <T> T withLocks(List<RbdNamespace> namespaces, boolean useLeases, LockedAction<T> work)
-      throws StorageSystemException {
+      throws StorageException {
     if (namespaces.isEmpty()) {
       return work.run(List.of());
     }
@@ -74,7 +74,7 @@ record RbdNamespaceLockManager(
     };
   }
 
-  private RbdNamespaceLease lease(RbdNamespace namespace) throws StorageSystemException {
+  private RbdNamespaceLease lease(RbdNamespace namespace) throws StorageException {
     return RbdNamespaceLease.acquire(
         client,
         namespace,

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemCommands;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.List;
 
 /// Plans resizing and trimming of images, file system growth and pool quota increases.
 record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
-  void extend(Change.ExtendVolume change) throws StorageSystemException {
+  void extend(Change.ExtendVolume change) throws StorageException {
     var volume = builder.requireWritable(change.volume());
     var title = builder.describeExtension(change, volume.sizeBytes());
     if (title.isEmpty()) {
@@ -39,12 +39,12 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     }
   }
 
-  void growFileSystem(Change.GrowFileSystem change) throws StorageSystemException {
+  void growFileSystem(Change.GrowFileSystem change) throws StorageException {
     var volume = builder.requireWritable(change.volume());
     grow(volume, volume.sizeBytes());
   }
 
-  private void grow(RbdVolume volume, long sizeBytes) throws StorageSystemException {
+  private void grow(RbdVolume volume, long sizeBytes) throws StorageException {
     var growCommand = growCommand(volume);
     if (growCommand.isEmpty()) {
       throw new Unsupported(
@@ -77,7 +77,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     return FileSystemCommands.grow(mounted.type(), mapping.device(), mountPoint);
   }
 
-  void shrink(Change.ShrinkVolume change) throws StorageSystemException {
+  void shrink(Change.ShrinkVolume change) throws StorageException {
     var volume = builder.requireWritable(change.volume());
     PlanBuilder.checkSize(change.sizeBytes());
     if (change.sizeBytes() >= volume.sizeBytes()) {
@@ -93,7 +93,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
         HumanFormat.bytes(volume.sizeBytes()));
   }
 
-  void shrink(RbdVolume image, long sizeBytes) throws StorageSystemException {
+  void shrink(RbdVolume image, long sizeBytes) throws StorageException {
     builder.step(
         "shrink '%s' to %s".formatted(image.name(), HumanFormat.bytes(sizeBytes)),
         CephPlanStep.Action.SHRINK,
@@ -110,7 +110,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
                 image.spec()));
   }
 
-  void raiseQuota(Change.ExtendPoolData change) throws StorageSystemException {
+  void raiseQuota(Change.ExtendPoolData change) throws StorageException {
     var namespace = builder.listing().namespace();
     var pool = namespace.pool();
     if (pool.quotaBytes() == 0 || !namespace.name().isEmpty()) {
@@ -145,7 +145,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     builder.expect("%s can store %s, if the OSDs have enough free space", pool.name(), to);
   }
 
-  void trim(Change.Trim change) throws StorageSystemException {
+  void trim(Change.Trim change) throws StorageException {
     var volume = builder.requireWritable(change.volume());
     var mountPoint = probe.mountPoint(volume);
     if (mountPoint.isPresent()) {

@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.RbdAddress;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.SortedMap;

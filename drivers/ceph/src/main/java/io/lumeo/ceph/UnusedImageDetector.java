@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,7 +31,7 @@ final class UnusedImageDetector {
   }
 
   /// Returns the last access time of each unused image, by uuid.
-  synchronized Map<String, Instant> find(CephInventory scan) throws StorageSystemException {
+  synchronized Map<String, Instant> find(CephInventory scan) throws StorageException {
     var now = scan.takenAt();
     var uses = new HashMap<String, LastAccess>();
     int queries = 0;
@@ -79,7 +79,7 @@ final class UnusedImageDetector {
         .toList();
   }
 
-  private Instant lastUse(RbdVolume image, Instant now) throws StorageSystemException {
+  private Instant lastUse(RbdVolume image, Instant now) throws StorageException {
     var info = reader.info(image);
     var last =
         Stream.concat(

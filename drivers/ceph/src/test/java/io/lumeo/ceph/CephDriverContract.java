@@ -7,13 +7,13 @@ import static io.lumeo.ceph.CephTestClient.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -62,7 +62,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void snapshotsOutliveTheirImageAndClonesTheirSnapshot() throws StorageSystemException {
+  void snapshotsOutliveTheirImageAndClonesTheirSnapshot() throws StorageException {
     var image = ceph.create(pool, "mortal");
     ceph.write("rbd/mortal", 0, 4096, 7);
     var snapshot = ceph.snapshot(image, "mortal-1");
@@ -81,7 +81,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void anImageIsClonedRenamedAndResized() throws StorageSystemException {
+  void anImageIsClonedRenamedAndResized() throws StorageException {
     var image = ceph.create(pool, "model");
     ceph.write("rbd/model", 0, 4096, 3);
     var clone = ceph.createFrom(new Change.CreateClone(image, "twin", true, tags("a")), image);
@@ -98,7 +98,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void rollbackKeepsReplacedContent() throws StorageSystemException {
+  void rollbackKeepsReplacedContent() throws StorageException {
     var image = ceph.create(pool, "fickle");
     ceph.write("rbd/fickle", 0, 4096, 1);
     var good = ceph.snapshot(image, "good");
@@ -112,7 +112,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void protectionIsAHold() throws StorageSystemException {
+  void protectionIsAHold() throws StorageException {
     var snapshot = ceph.snapshot(ceph.create(pool, "golden"), "base");
     ceph.rbd("snap", "protect", "rbd/golden@base");
     assertThatThrownBy(() -> ceph.apply(new Change.Delete(snapshot)))
@@ -125,7 +125,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void restoresOrPurgesImagesInRbdTrash() throws StorageSystemException {
+  void restoresOrPurgesImagesInRbdTrash() throws StorageException {
     ceph.rbd("create", "--size", SIZE + "B", TENANT + "/theirs");
     ceph.rbd("trash", "mv", TENANT + "/theirs");
     var trashed =
@@ -144,7 +144,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void imagesOfSeveralNamespacesAreSnapshottedByOnePlan() throws StorageSystemException {
+  void imagesOfSeveralNamespacesAreSnapshottedByOnePlan() throws StorageException {
     var log = ceph.create(tenant, "log");
     var change =
         new Change.CreateSnapshots(
@@ -163,7 +163,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void aLeaseKeepsOthersOutButNotItsOwnHost() throws StorageSystemException {
+  void aLeaseKeepsOthersOutButNotItsOwnHost() throws StorageException {
     var map = OsdMap.parse(ceph.other().queryJson(ceph.other().ceph("osd", "dump")));
     var namespace = map.defaultNamespace(map.pool("rbd").orElseThrow());
     var here = new RbdNamespaceLease.LeaseHolder("here", Duration.ZERO);
@@ -175,7 +175,7 @@ abstract class CephDriverContract {
 
     try (var _ = RbdNamespaceLease.acquire(ceph.other(), namespace, here, clock)) {
       assertThatThrownBy(() -> RbdNamespaceLease.acquire(ceph.other(), namespace, there, clock))
-          .isInstanceOf(StorageSystemException.Busy.class)
+          .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("another host");
     }
 
@@ -183,7 +183,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void snapshotUsageEqualsOverwrittenData() throws StorageSystemException {
+  void snapshotUsageEqualsOverwrittenData() throws StorageException {
     var image = ceph.create(pool, "costly");
     ceph.write("rbd/costly", 0, (int) (8 * MIB), 1);
     var first = ceph.snapshot(image, "costly-1");
@@ -208,14 +208,14 @@ abstract class CephDriverContract {
   // --- copies
 
   private SnapshotCopyResult copy(String snapshot, String to, String name, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var copier =
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
     return copier.copy(new SnapshotCopyRequest(snapshot, to, name, tags(), "copy"), progress);
   }
 
   private SnapshotCopyResult expectCopied(String snapshot, String to, String name)
-      throws StorageSystemException {
+      throws StorageException {
     var copied = copy(snapshot, to, name, ProgressMonitor.none());
     assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot)))
         .as("where %s differs", name)
@@ -224,7 +224,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void transfersOnlyChangesIntoOneImage() throws StorageSystemException {
+  void transfersOnlyChangesIntoOneImage() throws StorageException {
     var image = ceph.create(pool, "source");
     ceph.write("rbd/source", 4 * MIB - 8192, 16384, 1);
     ceph.write("rbd/source", 8 * MIB, 65536, 2);
@@ -252,7 +252,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void copyDropsDataRemovedByShrinkOrRollback() throws StorageSystemException {
+  void copyDropsDataRemovedByShrinkOrRollback() throws StorageException {
     var image = ceph.create(pool, "tidal");
     ceph.write("rbd/tidal", 0, 4096, 1);
     var early = ceph.snapshot(image, "tidal-0");
@@ -269,7 +269,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void cloneCopyIncludesInheritedAndExcludesDiscardedData() throws StorageSystemException {
+  void cloneCopyIncludesInheritedAndExcludesDiscardedData() throws StorageException {
     var image = ceph.create(pool, "parent");
     ceph.write("rbd/parent", 0, (int) SIZE, 1);
     var base = ceph.snapshot(image, "parent-1");
@@ -286,7 +286,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void readsTheSurroundingsOfADeltaAsABackupDoes() throws StorageSystemException {
+  void readsTheSurroundingsOfADeltaAsABackupDoes() throws StorageException {
     var image = ceph.create(pool, "around");
     ceph.write("rbd/around", 0, (int) SIZE, 1);
     var early = ceph.snapshot(image, "around-1");
@@ -304,7 +304,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void resumesAStoppedCopy() throws StorageSystemException {
+  void resumesAStoppedCopy() throws StorageException {
     var image = ceph.create(pool, "slow");
     ceph.write("rbd/slow", 0, (int) (5 * MIB), 5);
     var snapshot = ceph.snapshot(image, "slow-1");

@@ -8,22 +8,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.StalePlan;
+import io.lumeo.block.StorageException.Unavailable;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.StalePlan;
-import io.lumeo.storage.StorageSystemException.Unreachable;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -64,7 +64,7 @@ class CephPlansTest {
   private String monday;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageSystemException {
+  void begin(@TempDir Path directory) throws StorageException {
     host = new InMemoryCeph();
     state = directory;
     ceph = CephTestClient.of(host, Map.of(), directory, () -> now);
@@ -76,7 +76,7 @@ class CephPlansTest {
   }
 
   private void expectRefused(
-      Change change, Class<? extends StorageSystemException> type, String message) {
+      Change change, Class<? extends StorageException> type, String message) {
     assertThatThrownBy(() -> ceph.system().plan(change))
         .isInstanceOf(type)
         .hasMessageContaining(message);
@@ -88,7 +88,7 @@ class CephPlansTest {
   }
 
   @Test
-  void rejectsInvalidChangesBeforeRunning() throws StorageSystemException {
+  void rejectsInvalidChangesBeforeRunning() throws StorageException {
     var other = ceph.create(pool, "other");
     expectRefused(
         new Change.CreateVolume(pool, "db", SIZE, tags()), AlreadyExists.class, "already");
@@ -127,7 +127,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aNoOpHasNoSteps() throws StorageSystemException {
+  void aNoOpHasNoSteps() throws StorageException {
     for (var change :
         List.of(
             new Change.Rename(db, "db"),
@@ -141,7 +141,7 @@ class CephPlansTest {
   }
 
   @Test
-  void anImageInUseIsNotOverwrittenOrRemoved() throws StorageSystemException {
+  void anImageInUseIsNotOverwrittenOrRemoved() throws StorageException {
     var plan = ceph.system().plan(new Change.Delete(db));
     host.image("rbd/db").watched = true;
 
@@ -160,7 +160,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aNameThatRbdWouldMisreadIsNeverPassedToIt() throws StorageSystemException {
+  void aNameThatRbdWouldMisreadIsNeverPassedToIt() throws StorageException {
     host.image("rbd/db").name = "other@db";
 
     expectRefused(new Change.Delete(monday), Refused.class, "cannot address");
@@ -168,7 +168,7 @@ class CephPlansTest {
   }
 
   @Test
-  void rejectsAStalePlan() throws StorageSystemException {
+  void rejectsAStalePlan() throws StorageException {
     var plan = ceph.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
@@ -177,7 +177,7 @@ class CephPlansTest {
   }
 
   @Test
-  void theTrashKeepsItsTimeAndLeavesNoLabel() throws StorageSystemException {
+  void theTrashKeepsItsTimeAndLeavesNoLabel() throws StorageException {
     ceph.apply(new Change.Trash(monday, DAY.multipliedBy(7)));
     ceph.apply(new Change.RestoreFromTrash(monday));
     assertThat(ceph.volume(monday).name()).isEqualTo("monday");
@@ -195,7 +195,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aSnapshotThatWasRenamedInTheTrashIsNotPurged() throws StorageSystemException {
+  void aSnapshotThatWasRenamedInTheTrashIsNotPurged() throws StorageException {
     ceph.apply(new Change.Trash(monday, DAY));
     ceph.rbd("snap", "rename", "rbd/db@" + ceph.volume(monday).name(), "rbd/db@wanted");
     now = now.plus(DAY);
@@ -204,7 +204,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aFullPoolOnlyRemovesAndRaisesItsQuota() throws StorageSystemException {
+  void aFullPoolOnlyRemovesAndRaisesItsQuota() throws StorageException {
     host.rbd.quotaBytes = MIB;
     host.rbd.flags.add("full_quota");
     now = now.plus(DAY);
@@ -233,7 +233,7 @@ class CephPlansTest {
         "xfs xfs_growfs /mnt/db",
         "btrfs btrfs filesystem resize max /mnt/db"
       })
-  void aMountedFileSystemGrowsWithItsImageAndIsTrimmed(String row) throws StorageSystemException {
+  void aMountedFileSystemGrowsWithItsImageAndIsTrimmed(String row) throws StorageException {
     var fields = row.split(" ", 2);
     host.mounted.put("db", fields[0]);
     var ran = new ArrayList<String>();
@@ -249,7 +249,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aDeviceIsNotTakenForAnotherImageOfItsName() throws StorageSystemException {
+  void aDeviceIsNotTakenForAnotherImageOfItsName() throws StorageException {
     var id = Long.toHexString(host.image("rbd/db").id);
     host.mapped.put("db", List.of("another cluster", id));
     assertThat(ceph.volume(db).path()).isNull();
@@ -282,7 +282,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aGroupSnapshotFreezesMountsAndAllowsOneWriter() throws StorageSystemException {
+  void aGroupSnapshotFreezesMountsAndAllowsOneWriter() throws StorageException {
     var change = snapshotsOf(db, ceph.create(pool, "idle"), ceph.create(pool, "local"));
     host.image("rbd/db").watched = true;
     host.mounted.put("local", "ext4");
@@ -323,7 +323,7 @@ class CephPlansTest {
   }
 
   @Test
-  void inconsistentSnapshotsAreRolledBack() throws StorageSystemException {
+  void inconsistentSnapshotsAreRolledBack() throws StorageException {
     var change = snapshotsOf(db, imageOfAnotherPool());
     writeAfterEachSnapshot("rbd/db", "ssd/log");
 
@@ -335,7 +335,7 @@ class CephPlansTest {
     assertThat(ceph.paths("ssd")).containsExactly("log");
   }
 
-  private String imageOfAnotherPool() throws StorageSystemException {
+  private String imageOfAnotherPool() throws StorageException {
     host.addPool("ssd");
     return ceph.create(ceph.pool("ssd"), "log");
   }
@@ -347,7 +347,7 @@ class CephPlansTest {
     private static final long serialVersionUID = 1;
   }
 
-  private Change change(String kind) throws StorageSystemException {
+  private Change change(String kind) throws StorageException {
     return switch (kind) {
       case "create" -> new Change.CreateVolume(pool, "new", SIZE, tags());
       case "clone" -> new Change.CreateClone(db, "new", true, tags());
@@ -361,7 +361,7 @@ class CephPlansTest {
   }
 
   /// Returns the user-visible state, without plan-specific values.
-  private List<String> seen() throws StorageSystemException {
+  private List<String> seen() throws StorageException {
     return ceph.system().basicInventory().volumes().stream()
         .filter(volume -> !volume.name().startsWith("lumeo-before-finish"))
         .map(it ->
@@ -371,7 +371,7 @@ class CephPlansTest {
   }
 
   /// Interrupts the plan before the `command`th command after its journal entry.
-  private boolean isInterrupted(Change change, int command) throws StorageSystemException {
+  private boolean isInterrupted(Change change, int command) throws StorageException {
     var plan = ceph.system().plan(change);
     var left = new AtomicInteger(command);
     host.before =
@@ -401,7 +401,7 @@ class CephPlansTest {
         "roll back",
         "complete"
       })
-  void anInterruptedPlanIsAtomic(String kind) throws StorageSystemException {
+  void anInterruptedPlanIsAtomic(String kind) throws StorageException {
     var directory = state;
     var whole = change(kind);
     var before = seen();
@@ -424,7 +424,7 @@ class CephPlansTest {
   }
 
   @Test
-  void resumedRollbackKeepsLaterWrites() throws StorageSystemException {
+  void resumedRollbackKeepsLaterWrites() throws StorageException {
     assertThat(isInterrupted(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.write("rbd/db", 0, 4096, 9);
     var cut = ceph.system().unfinishedPlans().getFirst();
@@ -442,7 +442,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aStartedShrinkIsFinished() throws StorageSystemException {
+  void aStartedShrinkIsFinished() throws StorageException {
     assertThat(isInterrupted(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
     var cut = ceph.system().unfinishedPlans().getFirst();
     assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none()))
@@ -458,7 +458,7 @@ class CephPlansTest {
   }
 
   @Test
-  void anImageThatCannotBeOpenedIsNotGone() throws StorageSystemException {
+  void anImageThatCannotBeOpenedIsNotGone() throws StorageException {
     assertThat(isInterrupted(new Change.Delete(ceph.create(pool, "half")), 0)).isTrue();
     host.unreadable = "half";
     assertThat(ceph.system().basicInventory().warnings())
@@ -473,7 +473,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aLateRollbackGoesToNoOtherSnapshotOfThatName() throws StorageSystemException {
+  void aLateRollbackGoesToNoOtherSnapshotOfThatName() throws StorageException {
     assertThat(isInterrupted(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.rbd("snap", "rm", "rbd/db@monday");
     ceph.rbd("snap", "create", "rbd/db@monday");
@@ -486,7 +486,7 @@ class CephPlansTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"held", "held under its first name", "another's"})
-  void anUndoLeavesASnapshotThatIs(String whose) throws StorageSystemException {
+  void anUndoLeavesASnapshotThatIs(String whose) throws StorageException {
     // Two snapshots, a comparison, then for each its key (two), its label and its name.
     var change = snapshotsOf(db, ceph.create(pool, "log"));
     assertThat(isInterrupted(change, whose.contains("first") ? 7 : 8)).isTrue();
@@ -507,7 +507,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aLateUndoErasesNoHold() throws StorageSystemException {
+  void aLateUndoErasesNoHold() throws StorageException {
     assertThat(isInterrupted(new Change.SetTags(monday, tags("a", RbdVolume.PROTECTED), tags()), 1))
         .isTrue();
     ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
@@ -518,7 +518,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aCopyFinishedLateDoesNotHideTheNext() throws StorageSystemException {
+  void aCopyFinishedLateDoesNotHideTheNext() throws StorageException {
     var first = ceph.createFrom(copyInto(pool, "first", null), pool);
     // The image is hidden by the last command: after a snapshot, its key, its label and its name.
     assertThat(isInterrupted(new Change.CompleteCopy(first), 5)).isTrue();
@@ -531,7 +531,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aFailedStepRollsBackEarlierSteps() throws StorageSystemException {
+  void aFailedStepRollsBackEarlierSteps() throws StorageException {
     host.before =
         line -> {
           if (line.contains("rename")) {
@@ -552,7 +552,7 @@ class CephPlansTest {
   }
 
   @Test
-  void deltaBatchesShareOneExportAndOtherRangesUseFullExport() throws StorageSystemException {
+  void deltaBatchesShareOneExportAndOtherRangesUseFullExport() throws StorageException {
     ceph.write("rbd/db", MIB, 4096, 3);
     ceph.snapshot(db, "tuesday");
     var tuesday = ceph.volume("rbd/tuesday").uuid();
@@ -574,7 +574,7 @@ class CephPlansTest {
   }
 
   @Test
-  void theSurroundingsOfAChangeAreReadFromAnExportOfChangedObjects() throws StorageSystemException {
+  void theSurroundingsOfAChangeAreReadFromAnExportOfChangedObjects() throws StorageException {
     ceph.write("rbd/db", MIB, 4096, 3);
     var tuesday = ceph.snapshot(db, "tuesday");
     ceph.write("rbd/db", MIB + 4096, 4096, 4);
@@ -596,7 +596,7 @@ class CephPlansTest {
   }
 
   @Test
-  void whatAnIncrementalExportOmitsDoesNotReadAsZeroes() throws StorageSystemException {
+  void whatAnIncrementalExportOmitsDoesNotReadAsZeroes() throws StorageException {
     var tuesday = ceph.snapshot(db, "tuesday");
     ceph.write("rbd/db", MIB, 4096, 3);
     ceph.snapshot(db, "wednesday");
@@ -612,7 +612,7 @@ class CephPlansTest {
   }
 
   @Test
-  void anExportSurvivesDeltaEviction() throws StorageSystemException {
+  void anExportSurvivesDeltaEviction() throws StorageException {
     ceph.write("rbd/db", MIB, 4096, 3);
     var tuesday = ceph.snapshot(db, "tuesday");
     host.populate("rbd", RbdDiffStreamCache.MAX_DELTAS + 1);
@@ -634,18 +634,18 @@ class CephPlansTest {
   }
 
   @Test
-  void aFailedExportDoesNotReadAsZeroes() throws StorageSystemException {
+  void aFailedExportDoesNotReadAsZeroes() throws StorageException {
     try (var open = ceph.system().open(monday, List.of(new VolumeRange(0, 512)), false)) {
       host.before =
           _ -> {
             throw new InMemoryCeph.Errno(110);
           };
-      assertThatThrownBy(() -> open.read(0, 512)).isInstanceOf(Unreachable.class);
+      assertThatThrownBy(() -> open.read(0, 512)).isInstanceOf(Unavailable.class);
     }
   }
 
   @Test
-  void aCopyDoesNotReuseAModifiedImage() throws StorageSystemException {
+  void aCopyDoesNotReuseAModifiedImage() throws StorageException {
     var first = ceph.createFrom(copyInto(pool, "first", null), pool);
     ceph.apply(new Change.CompleteCopy(first));
     ceph.write(
@@ -660,7 +660,7 @@ class CephPlansTest {
   }
 
   @Test
-  void anInspectionLeavesNothingEvenIfItIsKilled() throws StorageSystemException {
+  void anInspectionLeavesNothingEvenIfItIsKilled() throws StorageException {
     var addresses = new ArrayList<String>();
     var system =
         CephDriver.openOnHost(

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -44,7 +44,7 @@ class CephScanTest {
   private CephTestClient ceph;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageSystemException {
+  void begin(@TempDir Path directory) throws StorageException {
     state = directory;
     ceph =
         CephTestClient.of(
@@ -62,7 +62,7 @@ class CephScanTest {
   }
 
   @Test
-  void addressIncludesClusterConnectionForQemu() throws StorageSystemException {
+  void addressIncludesClusterConnectionForQemu() throws StorageException {
     ceph.rbd("create", "rbd/a:b", "--size", "8388608B");
     var options = Map.of("conf", "/etc/big.conf", "user", "vm");
     assertThat(
@@ -74,14 +74,14 @@ class CephScanTest {
         .containsExactly("rbd:rbd/a\\:b:conf=/etc/big.conf:id=vm");
   }
 
-  private int processesOfALook() throws StorageSystemException {
+  private int processesOfALook() throws StorageException {
     host.ran.clear();
     ceph.problems();
     return host.ran.size();
   }
 
   @Test
-  void outlinesReuseStatsUntilExpiryOrAPoolChange() throws StorageSystemException {
+  void outlinesReuseStatsUntilExpiryOrAPoolChange() throws StorageException {
     var now = new AtomicReference<>(Instant.EPOCH);
     var system = CephTestClient.of(host, Map.of(), state, now::get).system();
     var runs = new ArrayList<Long>();
@@ -97,7 +97,7 @@ class CephScanTest {
   }
 
   @Test
-  void aWarmScanStartsNoProcessPerImage() throws StorageSystemException {
+  void aWarmScanStartsNoProcessPerImage() throws StorageException {
     ceph.rbd("create", "--size", "512B", "rbd/one");
     processesOfALook();
     int few = processesOfALook();
@@ -139,7 +139,7 @@ class CephScanTest {
         "OSD_FLAGS FLAG_LEFT_SET",
         "OF_A_LATER_RELEASE TOOL_WARNING"
       })
-  void reportsCephHealthChecksWithACommand(String row) throws StorageSystemException {
+  void reportsCephHealthChecksWithACommand(String row) throws StorageException {
     var fields = row.split(" ", 2);
     var message = "so it says at length".repeat(6);
     warn(fields[0], message + "\033", false);
@@ -157,7 +157,7 @@ class CephScanTest {
   @ParameterizedTest
   @ValueSource(strings = {"MON_DOWN", "MON_CLOCK_SKEW", "OSD_NEARFULL", "OSD_SCRUB_ERRORS"})
   void aClusterWideCheckIsAWarningUnlessMutedOrReplicasAreMissing(String code)
-      throws StorageSystemException {
+      throws StorageException {
     warn(code, "summary", true);
     assertThat(poolStates()).containsOnly(HealthStatus.State.OK);
     warn(code, "summary", false);
@@ -166,12 +166,12 @@ class CephScanTest {
     assertThat(poolStates()).containsOnly(HealthStatus.State.DEGRADED);
   }
 
-  private List<HealthStatus.State> poolStates() throws StorageSystemException {
+  private List<HealthStatus.State> poolStates() throws StorageException {
     return ceph.system().inventory().pools().stream().map(pool -> pool.health().state()).toList();
   }
 
   @Test
-  void reportsRisksThatCephIgnores() throws StorageSystemException {
+  void reportsRisksThatCephIgnores() throws StorageException {
     host.flags.addAll(List.of("noout", "sortbitwise", "pauserd", "pausewr"));
     host.versions.put("ceph version 18.2.7 (6b0e988052ec) reef (stable)", 1);
     host.rbd.replicas = 2;
@@ -203,7 +203,7 @@ class CephScanTest {
   }
 
   @Test
-  void theOldestOfTheSnapshotsThatHoldSpaceIsOfferedForDeletion() throws StorageSystemException {
+  void theOldestOfTheSnapshotsThatHoldSpaceIsOfferedForDeletion() throws StorageException {
     var now = new AtomicReference<>(Instant.parse("2026-03-01T00:00:00Z"));
     ceph = CephTestClient.of(host, Map.of(), state, now::get);
     var volume = ceph.create(ceph.pool("rbd"), "db");
@@ -221,14 +221,14 @@ class CephScanTest {
   }
 
   @Test
-  void reportsAFullUnlistedPool() throws StorageSystemException {
+  void reportsAFullUnlistedPool() throws StorageException {
     warn("POOL_FULL", "1 pool(s) full", false);
 
     assertThat(ceph.problems()).extracting(Problem::subject).containsExactly("POOL_FULL");
   }
 
   @Test
-  void aPoolDoesNotGrowWhenAnOsdIsDown() throws StorageSystemException {
+  void aPoolDoesNotGrowWhenAnOsdIsDown() throws StorageException {
     var before = ceph.system().inventory().pools().getFirst().data();
 
     host.isOsdDown = true;
@@ -237,7 +237,7 @@ class CephScanTest {
   }
 
   @Test
-  void onlyAQuotaCountsHolesEvenWithoutAManager() throws StorageSystemException {
+  void onlyAQuotaCountsHolesEvenWithoutAManager() throws StorageException {
     host.rbd.holeBytes = 4 * MIB;
     assertThat(ceph.system().basicInventory().pools().getFirst().data().usedBytes()).isEqualTo(MIB);
     host.rbd.quotaBytes = 8 * MIB;
@@ -250,7 +250,7 @@ class CephScanTest {
   }
 
   @Test
-  void scansWorkWithoutAManager() throws StorageSystemException {
+  void scansWorkWithoutAManager() throws StorageException {
     var denied =
         inventoryWhere("pg", ScriptedCommandRunner.failure(13, "Error EACCES: access denied"));
     assertThat(denied.pools().getFirst().data().usedBytes()).isEqualTo(MIB);
@@ -261,7 +261,7 @@ class CephScanTest {
   }
 
   @Test
-  void adminRemediesOmitLumeosUser() throws StorageSystemException {
+  void adminRemediesOmitLumeosUser() throws StorageException {
     host.flags.add("noout");
     var options = Map.of("user", "lumeo", "keyring", "/k", "conf", "/c");
 
@@ -272,14 +272,14 @@ class CephScanTest {
   }
 
   @Test
-  void aQuotaOfObjectsLimitsAPoolToo() throws StorageSystemException {
+  void aQuotaOfObjectsLimitsAPoolToo() throws StorageException {
     host.rbd.quotaObjects = 12;
 
     assertThat(ceph.system().usage().getFirst().data().freeBytes()).isEqualTo(8 * MIB);
   }
 
   @Test
-  void skipsUnaddressableNamesWithAWarning() throws StorageSystemException {
+  void skipsUnaddressableNamesWithAWarning() throws StorageException {
     host.addPool("--conf=x");
     host.addPool("a@b");
     host.omaps.put("rbd/c@d", new TreeMap<>());
@@ -295,7 +295,7 @@ class CephScanTest {
   }
 
   /// Scans the cluster with the first result of one command replaced.
-  private Inventory inventoryWhere(String word, CommandResult first) throws StorageSystemException {
+  private Inventory inventoryWhere(String word, CommandResult first) throws StorageException {
     var isFirst = new AtomicBoolean(true);
     var changed =
         ScriptedCommandRunner.answering(
@@ -309,7 +309,7 @@ class CephScanTest {
   }
 
   @Test
-  void retriesAListingThatSkippedAnImage() throws StorageSystemException {
+  void retriesAListingThatSkippedAnImage() throws StorageException {
     var seen =
         inventoryWhere(
             "--long",
@@ -320,7 +320,7 @@ class CephScanTest {
   }
 
   @Test
-  void sizesThatCannotBeCountedCostNoInventory() throws StorageSystemException {
+  void sizesThatCannotBeCountedCostNoInventory() throws StorageException {
     var seen =
         inventoryWhere("du", ScriptedCommandRunner.failure(5, "rbd: du failed: (5) I/O error"));
 
@@ -329,7 +329,7 @@ class CephScanTest {
   }
 
   @Test
-  void reportsAnInvalidObjectMapWithARemedy() throws StorageSystemException {
+  void reportsAnInvalidObjectMapWithARemedy() throws StorageException {
     var seen =
         inventoryWhere(
             "du",
@@ -342,7 +342,7 @@ class CephScanTest {
   }
 
   @Test
-  void aDamagedLabelCostsItsTagsAndNoMore() throws StorageSystemException {
+  void aDamagedLabelCostsItsTagsAndNoMore() throws StorageException {
     var pool = ceph.pool("rbd");
     ceph.create(pool, "hit");
     var spared = ceph.create(pool, "spared");
@@ -358,7 +358,7 @@ class CephScanTest {
   }
 
   @Test
-  void aKeyIsInNoMessage() throws StorageSystemException {
+  void aKeyIsInNoMessage() throws StorageException {
     for (var option : List.of("keyring", "user", "conf")) {
       assertThatThrownBy(() ->
               new CephDriver().open("ceph", Map.of(option, KEY), state, InstantSource.system()))
@@ -396,7 +396,7 @@ class CephScanTest {
   }
 
   @Test
-  void adviceNamesTheHostAndTheUser() throws StorageSystemException {
+  void adviceNamesTheHostAndTheUser() throws StorageException {
     var settings =
         CephSettings.of("ceph", Map.of("client", "me@mon1", "privileges", "sudo", "user", "lumeo"));
 
@@ -406,7 +406,7 @@ class CephScanTest {
   }
 
   @Test
-  void unparsableOutputIsNotAnEmptyCluster() throws StorageSystemException {
+  void unparsableOutputIsNotAnEmptyCluster() throws StorageException {
     var odd =
         CephTestClient.of(
             ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("{}")),

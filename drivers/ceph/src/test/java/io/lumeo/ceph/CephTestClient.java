@@ -2,12 +2,12 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Problem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -35,7 +35,7 @@ record CephTestClient(StorageSystem system, CephClient other) {
   /// The driver and others on one host.
   static CephTestClient of(
       CommandRunner host, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageSystemException {
+      throws StorageException {
     return new CephTestClient(
         CephDriver.openOnHost(host, "ceph", options, state, clock, VolumeFileSystemInspector.NONE),
         new CephClient(host, CephSettings.of("ceph", options)));
@@ -49,43 +49,43 @@ record CephTestClient(StorageSystem system, CephClient other) {
     return new Change.CreateSnapshot(volume, name, null, true, true, tags());
   }
 
-  PlanOutcome apply(Change change) throws StorageSystemException {
+  PlanOutcome apply(Change change) throws StorageException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   /// Applies a change and returns the uuid of the volume created from `source`.
-  String createFrom(Change change, String source) throws StorageSystemException {
+  String createFrom(Change change, String source) throws StorageException {
     return apply(change).volumes().stream()
         .filter(uuid -> !uuid.equals(source))
         .findFirst()
         .orElseThrow();
   }
 
-  String pool(String name) throws StorageSystemException {
+  String pool(String name) throws StorageException {
     return system.basicInventory().pool(name).orElseThrow().uuid();
   }
 
-  String create(String pool, String name) throws StorageSystemException {
+  String create(String pool, String name) throws StorageException {
     return createFrom(new Change.CreateVolume(pool, name, SIZE, tags()), pool);
   }
 
-  String snapshot(String volume, String name) throws StorageSystemException {
+  String snapshot(String volume, String name) throws StorageException {
     return createFrom(snapshotOf(volume, name), volume);
   }
 
-  Volume volume(String nameOrUuid) throws StorageSystemException {
+  Volume volume(String nameOrUuid) throws StorageException {
     return system
         .inventory()
         .volume(nameOrUuid)
         .orElseThrow(() -> new AssertionError("no " + nameOrUuid));
   }
 
-  String rbd(String... arguments) throws StorageSystemException {
+  String rbd(String... arguments) throws StorageException {
     return other.expectSuccess(HostCommand.of(other.rbd(arguments)).withBinaryOutput());
   }
 
   /// The images and snapshots as `rbd` lists them.
-  List<String> paths(String namespace) throws StorageSystemException {
+  List<String> paths(String namespace) throws StorageException {
     var paths = new ArrayList<String>();
     for (var row : other.queryJson(other.rbd("ls", "--long", namespace)).elements()) {
       paths.add(
@@ -96,7 +96,7 @@ record CephTestClient(StorageSystem system, CephClient other) {
   }
 
   /// Fills a range with a value; 0 discards it.
-  void write(String spec, long offset, int lengthBytes, int value) throws StorageSystemException {
+  void write(String spec, long offset, int lengthBytes, int value) throws StorageException {
     var data = new byte[value == 0 ? 0 : lengthBytes];
     Arrays.fill(data, (byte) value);
     var diff =
@@ -114,16 +114,16 @@ record CephTestClient(StorageSystem system, CephClient other) {
   }
 
   /// Reads the full content with a different tool than the driver uses.
-  ByteBuffer content(String spec) throws StorageSystemException {
+  ByteBuffer content(String spec) throws StorageException {
     return ByteBuffer.wrap(
         rbd("export", "--no-progress", spec, "-").getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  ByteBuffer contentOf(String uuid) throws StorageSystemException {
+  ByteBuffer contentOf(String uuid) throws StorageException {
     return content(String.valueOf(system.details(uuid).get("rbd")));
   }
 
-  List<Problem> problems() throws StorageSystemException {
+  List<Problem> problems() throws StorageException {
     return system
         .diagnose(inventory -> new RemedyAdvisor(inventory, system::preview, List.of()))
         .problems();

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
@@ -8,12 +8,12 @@ import java.util.Map;
 /// The suite on a Ceph in memory.
 class ChangesInMemoryTest extends CephDriverContract {
   @Override
-  CephTestClient open(Path directory) throws StorageSystemException {
+  CephTestClient open(Path directory) throws StorageException {
     return CephTestClient.of(new InMemoryCeph(), Map.of(), directory, InstantSource.system());
   }
 
   @Override
-  void createTenant() throws StorageSystemException {
+  void createTenant() throws StorageException {
     ceph().rbd("namespace", "create", "rbd/tenant");
   }
 }

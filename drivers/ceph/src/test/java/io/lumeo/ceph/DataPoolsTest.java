@@ -8,13 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -34,7 +34,7 @@ class DataPoolsTest {
   private String db;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageSystemException {
+  void begin(@TempDir Path directory) throws StorageException {
     ec.isErasureCoded = true;
     ec.quotaBytes = 64 * MIB;
     ec.storedBytes = 60 * MIB;
@@ -44,7 +44,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aDataPoolHasItsOwnUsageAndQuota() throws StorageSystemException {
+  void aDataPoolHasItsOwnUsageAndQuota() throws StorageException {
     var data = ceph.volume(db).dataPool();
 
     assertThat(ceph.system().inventory().pools())
@@ -64,7 +64,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aCloneTakesTheSpaceThatItsSourceTakes() throws StorageSystemException {
+  void aCloneTakesTheSpaceThatItsSourceTakes() throws StorageException {
     var clone = ceph.createFrom(new Change.CreateClone(db, "twin", true, tags()), db);
 
     var plain = ceph.create(ceph.pool("rbd"), "plain");
@@ -76,7 +76,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aPoolThatIsNewerThanTheMapIsFoundLater() throws StorageSystemException {
+  void aPoolThatIsNewerThanTheMapIsFoundLater() throws StorageException {
     var pool = ceph.volume(db).pool();
     host.addPool("newer");
     ceph.rbd("create", "--size", SIZE + "B", "--data-pool=newer", "rbd/log");
@@ -86,7 +86,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aNamespaceTakesTheSpaceOfItsPool() throws StorageSystemException {
+  void aNamespaceTakesTheSpaceOfItsPool() throws StorageException {
     ceph.rbd("namespace", "create", "rbd/tenant");
     var image = ceph.create(ceph.pool("rbd/tenant"), "vm");
 
@@ -94,7 +94,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void spaceThatPoolsAndNamespacesShareCountsOnce() throws StorageSystemException {
+  void spaceThatPoolsAndNamespacesShareCountsOnce() throws StorageException {
     ceph.rbd("namespace", "create", "rbd/tenant");
     host.rbd.storedBytes = 10 * MIB;
     assertThat(ceph.system().inventory().totalSpace())
@@ -107,7 +107,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aFullDataPoolRejectsOnlyBlockingChanges() throws StorageSystemException {
+  void aFullDataPoolRejectsOnlyBlockingChanges() throws StorageException {
     var monday = ceph.snapshot(db, "monday");
     ec.flags.add("full_quota");
 
@@ -123,7 +123,7 @@ class DataPoolsTest {
   }
 
   @Test
-  void aCopyNeedsSpaceInTheDefaultDataPool() throws StorageSystemException {
+  void aCopyNeedsSpaceInTheDefaultDataPool() throws StorageException {
     ceph.write("rbd/db", 0, (int) (5 * MIB), 1);
     var monday = ceph.snapshot(db, "monday");
     ceph.rbd("namespace", "create", "rbd/tenant");

@@ -5,9 +5,9 @@ import static io.lumeo.ceph.CephTestClient.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
-import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -28,19 +28,19 @@ class ManyImagesTest {
   private CephTestClient ceph;
 
   @BeforeEach
-  void begin(@TempDir Path directory) throws StorageSystemException {
+  void begin(@TempDir Path directory) throws StorageException {
     state = directory;
     ceph = open(host, directory);
   }
 
-  private static CephTestClient open(InMemoryCeph host, Path state) throws StorageSystemException {
+  private static CephTestClient open(InMemoryCeph host, Path state) throws StorageException {
     return CephTestClient.of(host, Map.of(), state, InstantSource.fixed(Instant.EPOCH));
   }
 
   private record Cost(int processes, long printedBytes) {}
 
   /// Measures every kind of change, and reading a delta, after one scan.
-  private Cost costAmong(int images) throws StorageSystemException {
+  private Cost costAmong(int images) throws StorageException {
     var cluster = new InMemoryCeph();
     cluster.populate("rbd", images);
     var client = open(cluster, state.resolve("of-" + images));
@@ -73,7 +73,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void changeCostIsUnaffectedByTenThousandImages() throws StorageSystemException {
+  void changeCostIsUnaffectedByTenThousandImages() throws StorageException {
     var alone = costAmong(1);
     var among = costAmong(10_000);
 
@@ -84,7 +84,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void anImageIsFollowedWhenOthersRenameItAndGiveItsNameAway() throws StorageSystemException {
+  void anImageIsFollowedWhenOthersRenameItAndGiveItsNameAway() throws StorageException {
     var db = ceph.create(ceph.pool("rbd"), "db");
     ceph.rbd("rename", "rbd/db", "rbd/old");
     ceph.rbd("create", "--size", "512B", "rbd/db");
@@ -95,7 +95,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void aSnapshotThatOthersTookAgainIsAnother() throws StorageSystemException {
+  void aSnapshotThatOthersTookAgainIsAnother() throws StorageException {
     var monday = ceph.snapshot(ceph.create(ceph.pool("rbd"), "db"), "monday");
     ceph.rbd("snap", "rm", "rbd/db@monday");
     ceph.rbd("snap", "create", "rbd/db@monday");
@@ -104,7 +104,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void aNameIsTakenForAsLongAsAnotherImageHasIt() throws StorageSystemException {
+  void aNameIsTakenForAsLongAsAnotherImageHasIt() throws StorageException {
     var pool = ceph.pool("rbd");
     var log = ceph.create(pool, "old");
     ceph.create(pool, "log");
@@ -122,7 +122,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void perImageQueriesAreCachedAndLimited() throws StorageSystemException {
+  void perImageQueriesAreCachedAndLimited() throws StorageException {
     host.addPool("ec").isErasureCoded = true;
     host.populate("rbd", RbdImageAttributeCache.MAX_QUERIES + 1);
     assertThat(ceph.system().basicInventory().warnings())
@@ -141,7 +141,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void listingsMayPrintMoreThanOtherCommands() throws StorageSystemException {
+  void listingsMayPrintMoreThanOtherCommands() throws StorageException {
     host.populate("rbd", 1);
     ceph.system().inventory();
 

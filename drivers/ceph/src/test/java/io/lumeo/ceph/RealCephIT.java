@@ -8,14 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.CommandTranscript;
@@ -60,7 +60,7 @@ class RealCephIT extends CephDriverContract {
     return client(rig.commands(), CephTestCluster.POOL);
   }
 
-  private CephTestClient client(CommandRunner host, String pool) throws StorageSystemException {
+  private CephTestClient client(CommandRunner host, String pool) throws StorageException {
     var options = new HashMap<>(rig.options());
     options.put("pools", pool);
     return CephTestClient.of(host, options, directory.resolve("state"), InstantSource.system());
@@ -135,7 +135,7 @@ class RealCephIT extends CephDriverContract {
   }
 
   @Test
-  void snapshotsSurviveAnOsdFailureThatIsReported() throws StorageSystemException {
+  void snapshotsSurviveAnOsdFailureThatIsReported() throws StorageException {
     rig.createPool("steady");
     var ceph = client(rig.commands(), "steady");
     var image = ceph.create(ceph.pool("steady"), "survivor");
@@ -160,7 +160,7 @@ class RealCephIT extends CephDriverContract {
     awaitPool(ceph, HealthStatus.State.OK);
   }
 
-  private static long usedBytes(CephTestClient ceph, String pool) throws StorageSystemException {
+  private static long usedBytes(CephTestClient ceph, String pool) throws StorageException {
     return ceph.system().inventory().pool(pool).orElseThrow().data().usedBytes();
   }
 
@@ -169,7 +169,7 @@ class RealCephIT extends CephDriverContract {
   }
 
   @Test
-  void aFullPoolIsDetectedAllowsDeletionAndGrows() throws StorageSystemException {
+  void aFullPoolIsDetectedAllowsDeletionAndGrows() throws StorageException {
     rig.createPool("small");
     var ceph = client(rig.commands(), "small");
     var pool = ceph.pool("small");
@@ -189,7 +189,7 @@ class RealCephIT extends CephDriverContract {
   }
 
   @Test
-  void imagesWithAnErasureCodedDataPoolAreCountedClonedAndCopied() throws StorageSystemException {
+  void imagesWithAnErasureCodedDataPoolAreCountedClonedAndCopied() throws StorageException {
     rig.createPool("headers");
     rig.createErasureCodedPool("coded");
     rig.rbd("create", "--size", SIZE + "B", "--data-pool=coded", "headers/db");

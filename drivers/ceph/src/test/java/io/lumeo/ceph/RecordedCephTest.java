@@ -4,12 +4,12 @@ import static io.lumeo.ceph.CephTestClient.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -63,7 +63,7 @@ class RecordedCephTest {
   }
 
   /// Of the pool that [RealCephIT] makes.
-  static void expectTheExample(CommandRunner host, Path state) throws StorageSystemException {
+  static void expectTheExample(CommandRunner host, Path state) throws StorageException {
     var ceph =
         CephTestClient.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
     var diagnosis =

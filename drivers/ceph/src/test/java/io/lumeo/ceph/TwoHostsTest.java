@@ -4,9 +4,9 @@ import static io.lumeo.ceph.CephTestClient.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.StalePlan;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -33,14 +33,14 @@ class TwoHostsTest {
   private String monday;
 
   @BeforeEach
-  void begin(@TempDir Path own) throws StorageSystemException {
+  void begin(@TempDir Path own) throws StorageException {
     directory = own;
     here = open("here");
     db = here.create(here.pool("rbd"), "db");
     monday = here.snapshot(db, "monday");
   }
 
-  private CephTestClient open(String state) throws StorageSystemException {
+  private CephTestClient open(String state) throws StorageException {
     return CephTestClient.of(host, Map.of(), directory.resolve(state), () -> now);
   }
 
@@ -51,7 +51,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aLabelIsReadAndWrittenUnderTheLock() throws StorageSystemException {
+  void aLabelIsReadAndWrittenUnderTheLock() throws StorageException {
     var plan = here.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     var underLock = new ArrayList<Boolean>();
     host.before =
@@ -68,7 +68,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aWaitingHostSeesTheOthersHold() throws StorageSystemException {
+  void aWaitingHostSeesTheOthersHold() throws StorageException {
     var plan = here.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     host.locks.put("rbd", "there");
     host.before =
@@ -86,7 +86,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void remainingStepsAreRecheckedAfterLockExpires() throws StorageSystemException {
+  void remainingStepsAreRecheckedAfterLockExpires() throws StorageException {
     host.before =
         line -> {
           if (line.contains("rollback")) {
@@ -103,7 +103,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aListingThatOutlastedTheLockIsNotBelieved() throws StorageSystemException {
+  void aListingThatOutlastedTheLockIsNotBelieved() throws StorageException {
     var hasListed = new AtomicBoolean();
     host.before =
         line -> {
@@ -123,7 +123,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void theCloneOfAnotherHostsInspectionIsLeftToItForADay() throws StorageSystemException {
+  void theCloneOfAnotherHostsInspectionIsLeftToItForADay() throws StorageException {
     here.apply(new Change.CreateClone(monday, "lumeo-verify-1", true, tags(VolumeTags.VERIFY)));
     var there = open("there").system();
 
@@ -160,7 +160,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aStateDirectoryKeepsItsCookieAndSharesItWithNoOther() throws StorageSystemException {
+  void aStateDirectoryKeepsItsCookieAndSharesItWithNoOther() throws StorageException {
     var cookies = new ArrayList<String>();
     host.before =
         line -> {

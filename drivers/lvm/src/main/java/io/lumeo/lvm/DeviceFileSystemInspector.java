@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.ProgressMonitor;
@@ -11,7 +12,6 @@ import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.lvm.plan.EncryptionPlanner;
 import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.storage.FileSystemInfo;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import java.nio.file.Path;
@@ -27,29 +27,28 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
   interface KeyFileResolver {
     /// Returns the key file's path on the host.
     ///
-    /// @throws StorageSystemException if the path is unknown
-    String path() throws StorageSystemException;
+    /// @throws StorageException if the path is unknown
+    String path() throws StorageException;
   }
 
   /// Whether a device has a LUKS header.
   ///
-  /// @throws StorageSystemException if it cannot be probed
-  public static boolean isEncrypted(HostCommandRunner host, String device)
-      throws StorageSystemException {
+  /// @throws StorageException if it cannot be probed
+  public static boolean isEncrypted(HostCommandRunner host, String device) throws StorageException {
     return BlkidResult.probe(host, device).type().equals(FileSystemInfo.ENCRYPTED);
   }
 
   /// Inspects an unencrypted device.
   ///
   /// @param writable whether the device may be modified, as a temporary clone may
-  /// @throws StorageSystemException.Unsupported if the device is encrypted
+  /// @throws StorageException.Unsupported if the device is encrypted
   public SnapshotInspectionReport inspect(
       String device, boolean writable, SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return inspect(
         device,
         () -> {
-          throw new StorageSystemException.Unsupported(
+          throw new StorageException.Unsupported(
               "cannot inspect an encrypted device; unlock it where it is attached and"
                   + " inspect it manually");
         },
@@ -68,7 +67,7 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
       boolean writable,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var probe = BlkidResult.probe(host, device);
     if (!probe.type().equals(FileSystemInfo.ENCRYPTED)) {
       return inspect(DiskContentType.of(host, device, probe, writable), request, progress);
@@ -88,7 +87,7 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
 
   private SnapshotInspectionReport inspect(
       List<DiskContentType> contents, SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try (var mount = PrivateMount.open(host, directory)) {
       return new FileSystemContentVerifier(host, contents, mount, progress).inspect(request);
     }
@@ -98,7 +97,7 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
     return "lumeo-verify-" + directory.getFileName();
   }
 
-  private void lock() throws StorageSystemException {
+  private void lock() throws StorageException {
     try (var _ = DeferredInterrupt.begin()) {
       host.expectSuccess(
           HostCommand.of(EncryptionPlanner.closeCommand(mappingName()))
@@ -108,9 +107,8 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
 
   /// Cleans up after an interrupted inspection.
   ///
-  /// @throws StorageSystemException if a command cannot run or the dm-crypt mapping cannot be
-  ///   closed
-  public void removeLeftover() throws StorageSystemException {
+  /// @throws StorageException if a command cannot run or the dm-crypt mapping cannot be closed
+  public void removeLeftover() throws StorageException {
     new PrivateMount(host, directory).close();
     if (host.run(HostCommand.of("test", "-b", CryptMapping.path(mappingName()))).succeeded()) {
       lock();

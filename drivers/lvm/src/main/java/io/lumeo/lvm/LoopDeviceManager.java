@@ -1,8 +1,8 @@
 package io.lumeo.lvm;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.storage.StorageSystemException;
 import org.jspecify.annotations.Nullable;
 
 /// Attaches and detaches the loop devices of inspections.
@@ -20,7 +20,7 @@ public final class LoopDeviceManager {
   }
 
   /// Detaches all loop devices of a block device, also on an interrupted thread.
-  static void detachAll(HostCommandRunner host, String backing) throws StorageSystemException {
+  static void detachAll(HostCommandRunner host, String backing) throws StorageException {
     try (var _ = DeferredInterrupt.begin()) {
       var loops =
           host.expectSuccess(

@@ -1,5 +1,9 @@
 package io.lumeo.lvm;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.StalePlan;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
@@ -39,10 +43,6 @@ import io.lumeo.lvm.transfer.ThinDeltaReader;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.MappedRange;
@@ -160,23 +160,23 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     var state = readState(reader::read);
     lastInventoryState = state;
     return LvmInventoryMapper.of(name, state);
   }
 
   @Override
-  public Inventory basicInventory() throws StorageSystemException {
+  public Inventory basicInventory() throws StorageException {
     return LvmInventoryMapper.of(name, readState(reader::readOutline));
   }
 
   @FunctionalInterface
   private interface StateReader {
-    LvmHostState read() throws StorageSystemException;
+    LvmHostState read() throws StorageException;
   }
 
-  private LvmHostState readState(StateReader reading) throws StorageSystemException {
+  private LvmHostState readState(StateReader reading) throws StorageException {
     var changes = stateCache.changeCount();
     var state = reading.read();
     stateCache.put(state, changes);
@@ -187,13 +187,13 @@ public final class LvmStorageSystem implements StorageSystem {
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     var checkup = readHealthCheck();
     return checkup.diagnose(advisors.apply(LvmInventoryMapper.of(name, checkup.state())));
   }
 
   /// Reads the input of the health checks, without side effects on the host or on disk.
-  LvmHealthCheck readHealthCheck() throws StorageSystemException {
+  LvmHealthCheck readHealthCheck() throws StorageException {
     var state = readState(reader::readInDetail);
     lastInventoryState = state;
     var messages = new ArrayList<>(state.warnings());
@@ -208,7 +208,7 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   @Override
-  public List<UsageSample> usage() throws StorageSystemException {
+  public List<UsageSample> usage() throws StorageException {
     var state = lastState;
     if (state == null) {
       state = reader.readOutline();
@@ -220,8 +220,8 @@ public final class LvmStorageSystem implements StorageSystem {
   /// Maps device numbers to volumes and pools like [VolumeDeviceReader#read], with the uuids that
   /// the last inventory gave to rolled-back volumes.
   ///
-  /// @throws StorageSystemException if the device mapper cannot be queried
-  public Map<String, String> volumeDevices(CommandRunner through) throws StorageSystemException {
+  /// @throws StorageException if the device mapper cannot be queried
+  public Map<String, String> volumeDevices(CommandRunner through) throws StorageException {
     var state = lastState;
     var reassigned = state == null ? Map.<String, String>of() : state.report().reassignedUuids();
     var devices = new HashMap<>(VolumeDeviceReader.read(through));
@@ -230,20 +230,20 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   @Override
-  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return new SnapshotSpaceReader(host, metadataSnapshots).read(reader.readOutline(), pool);
   }
 
   @Override
   public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return new SnapshotSpaceReader(host, metadataSnapshots)
         .freedBytes(reader.readOutline(), sets, progress);
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return freedBytes(volumes.stream().collect(Collectors.toMap(uuid -> uuid, Set::of)), progress);
   }
 
@@ -254,7 +254,7 @@ public final class LvmStorageSystem implements StorageSystem {
   // --- replication
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
     return withActivePool(snapshot, context -> thin.between(context, snapshot, base));
   }
@@ -263,7 +263,7 @@ public final class LvmStorageSystem implements StorageSystem {
   /// requests, which must not activate a pool.
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageSystemException {
+      throws StorageException {
     var pool = inactivePool(context(snapshot, newId()), snapshot);
     if (pool.isPresent()) {
       throw new Refused("%s is inactive; activate it first".formatted(pool.get().fullName()));
@@ -272,19 +272,18 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   private static Optional<LogicalVolumeRow> inactivePool(LvmPlanContext context, String volume)
-      throws StorageSystemException {
+      throws StorageException {
     return context.group().volume(context.volume(volume).pool()).filter(pool -> !pool.active());
   }
 
   @FunctionalInterface
   private interface MetadataQuery<T> {
-    T run(LvmPlanContext context) throws StorageSystemException;
+    T run(LvmPlanContext context) throws StorageException;
   }
 
   /// The metadata of an inactive pool have no device. Opening one of its volumes activates the pool
   /// until that is closed.
-  private <T> T withActivePool(String volume, MetadataQuery<T> query)
-      throws StorageSystemException {
+  private <T> T withActivePool(String volume, MetadataQuery<T> query) throws StorageException {
     var context = context(volume, newId());
     if (inactivePool(context, volume).isEmpty()) {
       return query.run(context);
@@ -297,7 +296,7 @@ public final class LvmStorageSystem implements StorageSystem {
   /// Returns the largest logical sector size among the devices of the pool's volume group. By
   /// default, LVM requires all devices of a volume group to have the same sector size.
   @Override
-  public int sectorBytes(String pool) throws StorageSystemException {
+  public int sectorBytes(String pool) throws StorageException {
     var state = stateCache.recent().orElse(null);
     var group =
         LvmPlanner.group(state == null ? reader.readOutline() : state, pool)
@@ -313,14 +312,14 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
     return withActivePool(snapshot, context -> thin.inherited(context, snapshot));
   }
 
   @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
+      throws StorageException {
     var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
     withActivePool(
         volume,
@@ -332,7 +331,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   @Override
   public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-      throws StorageSystemException {
+      throws StorageException {
     try (var channel = open(volume, ranges, false)) {
       return DeviceChecksumReader.read(channel, DataChecksums.units(ranges, unitBytes));
     }
@@ -340,7 +339,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   @Override
   public VolumeRangeChannel open(String uuid, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     commands.checkNotStuck();
     mappingDevices.releaseLeftovers();
     var id = newId();
@@ -361,10 +360,10 @@ public final class LvmStorageSystem implements StorageSystem {
 
   /// Activates or deactivates a volume. A volume that is in use stays active.
   private void activate(MappingDeviceTracker.InactiveVolume volume, boolean active)
-      throws StorageSystemException {
+      throws StorageException {
     try (var _ = locks.acquire(volume.group(), "volume group " + volume.group())) {
       execute(new Change.Activate(volume.uuid(), active), ProgressMonitor.none());
-    } catch (StorageSystemException.Busy | NotFound inUseOrGone) {
+    } catch (StorageException.Busy | NotFound inUseOrGone) {
       if (active) {
         throw inUseOrGone;
       }
@@ -374,7 +373,7 @@ public final class LvmStorageSystem implements StorageSystem {
   // --- plans
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     var named = withLvmDeviceNames(change);
     if (LvmPlanner.dependsOnSettings(change)) {
       reader.invalidateSettings();
@@ -386,7 +385,7 @@ public final class LvmStorageSystem implements StorageSystem {
   /// rereads it, and LVM itself refuses a volume in a pool above its threshold. A refusal or an
   /// empty plan is confirmed against fresh state.
   @Override
-  public Plan planFromCachedState(Change change) throws StorageSystemException {
+  public Plan planFromCachedState(Change change) throws StorageException {
     var state = stateCache.recent();
     if (state.isEmpty() || change instanceof Change.SetAutoExtend) {
       return plan(change);
@@ -396,9 +395,7 @@ public final class LvmStorageSystem implements StorageSystem {
       var probed = wanted.isEmpty() ? state.get() : reader.withContents(state.get(), wanted);
       var plan = draft(withLvmDeviceNames(change), newId(), probed).plan();
       return plan.isEmpty() ? plan(change) : plan;
-    } catch (StorageSystemException.NotFound
-        | Refused
-        | StorageSystemException.Busy possiblyStale) {
+    } catch (StorageException.NotFound | Refused | StorageException.Busy possiblyStale) {
       return plan(change);
     }
   }
@@ -406,7 +403,7 @@ public final class LvmStorageSystem implements StorageSystem {
   /// Plans a change against the last inventory. Does not detect missing programs; only real
   /// planning does.
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     var state = lastInventoryState;
     return state == null
         ? StorageSystem.super.preview(change)
@@ -415,7 +412,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   /// The change with its new devices under LVM's names. Users give links such as `/dev/disk/by-id`,
   /// but the postcondition looks for the name that LVM reports.
-  private Change withLvmDeviceNames(Change change) throws StorageSystemException {
+  private Change withLvmDeviceNames(Change change) throws StorageException {
     if (!(change instanceof Change.AddDevices add)) {
       return change;
     }
@@ -425,18 +422,17 @@ public final class LvmStorageSystem implements StorageSystem {
     return new Change.AddDevices(add.pool(), DeviceNameResolver.read(host).resolve(add.devices()));
   }
 
-  private LvmHostState readState(Change change) throws StorageSystemException {
+  private LvmHostState readState(Change change) throws StorageException {
     return reader.read(LvmPlanner.volumesToProbe(change));
   }
 
   private ExecutablePlan<LvmPlanStep> draft(Change change, PlanId id, LvmHostState state)
-      throws StorageSystemException {
+      throws StorageException {
     return planner.plan(state, planInputs(change, state), change, id);
   }
 
   /// Gathers the planning inputs that are not part of the host's LVM state.
-  private LvmPlanInputs planInputs(Change change, LvmHostState state)
-      throws StorageSystemException {
+  private LvmPlanInputs planInputs(Change change, LvmHostState state) throws StorageException {
     return switch (change) {
       case Change.AddDevices c -> new LvmPlanInputs(probe(c.devices()), Set.of(), Map.of());
       case Change.RestoreGroupMetadata c ->
@@ -455,8 +451,7 @@ public final class LvmStorageSystem implements StorageSystem {
     };
   }
 
-  private LvmPlanInputs snapshotInputs(String uuid, LvmHostState state)
-      throws StorageSystemException {
+  private LvmPlanInputs snapshotInputs(String uuid, LvmHostState state) throws StorageException {
     var origin = state.report().volume(uuid);
     var thick = origin.filter(volume -> !volume.isThin());
     return new LvmPlanInputs(
@@ -468,8 +463,7 @@ public final class LvmStorageSystem implements StorageSystem {
         origin.isEmpty() ? List.of() : new LayeredMountFinder(host).findAbove(origin.get()));
   }
 
-  private static boolean hasCacheVolume(String uuid, LvmHostState state)
-      throws StorageSystemException {
+  private static boolean hasCacheVolume(String uuid, LvmHostState state) throws StorageException {
     var volume = state.report().volume(uuid);
     return LvmPlanner.group(state, uuid)
         .flatMap(group -> volume.map(group::hasCacheVolume))
@@ -477,7 +471,7 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   /// @param keyFile a key file that must exist; null to use the recorded one
-  private LvmPlanInputs encryptionInputs(@Nullable String keyFile) throws StorageSystemException {
+  private LvmPlanInputs encryptionInputs(@Nullable String keyFile) throws StorageException {
     if (!reader.hasTool(EncryptionPlanner.TOOL)) {
       return new LvmPlanInputs(Map.of(), Set.of(EncryptionPlanner.TOOL), Map.of());
     }
@@ -493,20 +487,20 @@ public final class LvmStorageSystem implements StorageSystem {
     return LvmPlanInputs.NONE;
   }
 
-  private Map<String, VolumeContent> probe(List<String> devices) throws StorageSystemException {
+  private Map<String, VolumeContent> probe(List<String> devices) throws StorageException {
     var contents = new HashMap<String, VolumeContent>();
     for (var device : devices) {
       LvmNameValidator.checkDevice(device);
       try {
         contents.put(device, reader.probe(device));
-      } catch (StorageSystemException.CommandFailed e) {
+      } catch (StorageException.CommandFailed e) {
         throw new NotFound("cannot probe %s: %s".formatted(device, e.getMessage()));
       }
     }
     return contents;
   }
 
-  private Map<String, String> readBackup(String backup) throws StorageSystemException {
+  private Map<String, String> readBackup(String backup) throws StorageException {
     LvmNameValidator.checkFile(backup);
     var result =
         host.run(HostCommand.of("cat", rules.backupDirectory().resolve(backup).toString()));
@@ -514,8 +508,7 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   /// Returns the programs that are needed to grow this file system but are not installed.
-  private Set<String> missingGrowTools(String volume, LvmHostState state)
-      throws StorageSystemException {
+  private Set<String> missingGrowTools(String volume, LvmHostState state) throws StorageException {
     var missing = new HashSet<String>();
     for (var tool : state.content(volume).map(LvmStorageSystem::toolsToGrow).orElse(List.of())) {
       if (!reader.hasTool(tool)) {
@@ -537,7 +530,7 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     plan.checkBelongsTo(name);
     if (plan.isEmpty()) {
       return new PlanOutcome(
@@ -561,7 +554,7 @@ public final class LvmStorageSystem implements StorageSystem {
     return type == PlanLockProvider.class ? Optional.of(type.cast(provider)) : Optional.empty();
   }
 
-  private PoolLockManager.HeldLock lock(Plan plan) throws StorageSystemException {
+  private PoolLockManager.HeldLock lock(Plan plan) throws StorageException {
     var uuid = lockedUuid(plan);
     return locks.acquire(uuid, (uuid.equals(plan.pool()) ? "volume group " : "volume ") + uuid);
   }
@@ -573,7 +566,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   @FunctionalInterface
   private interface ExecutionAction {
-    PlanOutcome run(PlanExecutor<LvmPlanStep> execution) throws StorageSystemException;
+    PlanOutcome run(PlanExecutor<LvmPlanStep> execution) throws StorageException;
   }
 
   private PlanOutcome runJournaled(
@@ -581,7 +574,7 @@ public final class LvmStorageSystem implements StorageSystem {
       LvmHostState state,
       ProgressMonitor progress,
       ExecutionAction action)
-      throws StorageSystemException {
+      throws StorageException {
     var steps = new LvmStepRunner(commands, reader, entry.draft(), state);
     var begun = stateCache.beginChange();
     try {
@@ -594,7 +587,7 @@ public final class LvmStorageSystem implements StorageSystem {
   /// Replans against the current state, so guards and preconditions are rechecked and only an
   /// identical plan runs.
   private ExecutablePlan<LvmPlanStep> replan(Plan plan, LvmHostState state)
-      throws StorageSystemException {
+      throws StorageException {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
       throw new StalePlan(
@@ -620,7 +613,7 @@ public final class LvmStorageSystem implements StorageSystem {
   // --- unfinished plans
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
     var all = new ArrayList<>(journal.unfinished());
     var state = reader.readOutline();
     metadataSnapshots.releaseLeftovers(state);
@@ -634,7 +627,7 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
     boolean mayHaveLeftovers =
         seen.volumes().stream().anyMatch(volume -> volume.tags().contains(VolumeTags.VERIFY))
             || seen.pools().stream().anyMatch(pool -> metadataSnapshots.isMarked(pool.uuid()))
@@ -644,13 +637,13 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   /// Returns the ids of inspections that are running or were left by a killed process.
-  private List<String> inspections() throws StorageSystemException {
+  private List<String> inspections() throws StorageException {
     return locks.list().stream().filter(PlanId::isValid).toList();
   }
 
   /// Removes the mounts and dm-crypt mappings of abandoned inspections, which no other process
   /// would notice.
-  private void cleanUpInspections() throws StorageSystemException {
+  private void cleanUpInspections() throws StorageException {
     for (var id : inspections()) {
       try (var held = locks.tryAcquire(id, INSPECTION).orElse(null)) {
         if (held != null) {
@@ -667,7 +660,7 @@ public final class LvmStorageSystem implements StorageSystem {
   /// A clone may still be mounted by a killed process. It is listed anyway: removal unmounts it
   /// first, and finds any obstacle then.
   private List<ExecutablePlan<LvmPlanStep>> orphanClonePlans(LvmHostState state)
-      throws StorageSystemException {
+      throws StorageException {
     var drafts = new ArrayList<ExecutablePlan<LvmPlanStep>>();
     for (var group : state.report().groups()) {
       for (var volume : group.volumes()) {
@@ -689,7 +682,7 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   /// Whether no process, this one included, still runs the inspection.
-  private boolean isAbandoned(String inspection) throws StorageSystemException {
+  private boolean isAbandoned(String inspection) throws StorageException {
     try (var held = locks.tryAcquire(inspection, INSPECTION).orElse(null)) {
       if (held != null) {
         locks.delete(inspection);
@@ -700,7 +693,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   @Override
   public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
     commands.checkNotStuck();
@@ -718,7 +711,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   @Override
   public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
     commands.checkNotStuck();
@@ -733,7 +726,7 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   private PlanOutcome removeOrphanClone(String clone, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var state = reader.readOutline();
     for (var draft : orphanClonePlans(state)) {
       if (draft.plan().change().equals(new Change.Purge(clone))) {
@@ -749,15 +742,14 @@ public final class LvmStorageSystem implements StorageSystem {
     throw LvmPlanContext.volumeNotFound(clone);
   }
 
-  private PlanOutcome execute(Change change, ProgressMonitor progress)
-      throws StorageSystemException {
+  private PlanOutcome execute(Change change, ProgressMonitor progress) throws StorageException {
     var state = reader.readOutline();
     return run(draft(change, newId(), state), state, progress);
   }
 
   private PlanOutcome run(
       ExecutablePlan<LvmPlanStep> draft, LvmHostState state, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return runJournaled(
         PlanJournalEntry.begin(draft, clock.instant()), state, progress, PlanExecutor::run);
   }
@@ -766,7 +758,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   @Override
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     commands.checkNotStuck();
     var id = newId();
     // The lock tells others that the clone is not a leftover.
@@ -781,7 +773,7 @@ public final class LvmStorageSystem implements StorageSystem {
 
   private SnapshotInspectionReport inspect(
       PlanId id, SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     reader.invalidateSettings();
     var context = context(request.snapshot(), id);
     var snapshot = context.volume(request.snapshot());
@@ -798,20 +790,20 @@ public final class LvmStorageSystem implements StorageSystem {
       }
     }
     if (!snapshot.isClassicSnapshot()) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "%s is not a snapshot; create a snapshot and inspect the snapshot"
               .formatted(snapshot.fullName()));
     }
     return inspectDevice(context, snapshot, request, progress);
   }
 
-  private LvmPlanContext context(String volume, PlanId id) throws StorageSystemException {
+  private LvmPlanContext context(String volume, PlanId id) throws StorageException {
     return planner.context(reader.readOutline(), LvmPlanInputs.NONE, volume, id);
   }
 
   private String createClone(
       LvmPlanContext seen, LogicalVolumeRow snapshot, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try (var _ = locks.acquire(seen.groupUuid(), seen.groupName())) {
       var context = context(snapshot.uuid(), seen.id());
       var draft = InspectionClonePlanner.planClone(name, context, context.volume(snapshot.uuid()));
@@ -819,7 +811,7 @@ public final class LvmStorageSystem implements StorageSystem {
     }
   }
 
-  private void removeClone(LvmPlanContext seen, String clone) throws StorageSystemException {
+  private void removeClone(LvmPlanContext seen, String clone) throws StorageException {
     var retries = new RetryWindow(LvmStepRunner.CLOSE_WAIT, LvmStepRunner.POLL_INTERVAL);
     try (var _ = DeferredInterrupt.begin();
         var _ = locks.acquire(seen.groupUuid(), seen.groupName())) {
@@ -827,7 +819,7 @@ public final class LvmStorageSystem implements StorageSystem {
         try {
           execute(new Change.Purge(clone), ProgressMonitor.none());
           return;
-        } catch (StorageSystemException.Busy busy) {
+        } catch (StorageException.Busy busy) {
           if (!retries.awaitNextAttempt()) {
             throw busy;
           }
@@ -842,7 +834,7 @@ public final class LvmStorageSystem implements StorageSystem {
       LogicalVolumeRow snapshot,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     boolean isClone = snapshot.isThin();
     var device =
         context.device(isClone ? InspectionClonePlanner.cloneName(context.id()) : snapshot.name());

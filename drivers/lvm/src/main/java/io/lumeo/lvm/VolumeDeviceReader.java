@@ -1,9 +1,9 @@
 package io.lumeo.lvm;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.report.DeviceMapperUuid;
-import io.lumeo.storage.StorageSystemException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +19,8 @@ public final class VolumeDeviceReader {
   /// Lists the active volumes and thin pools.
   ///
   /// @return uuids by device number, such as `253:7`
-  /// @throws StorageSystemException if the host or its device mapper does not respond
-  public static Map<String, String> read(CommandRunner commands) throws StorageSystemException {
+  /// @throws StorageException if the host or its device mapper does not respond
+  public static Map<String, String> read(CommandRunner commands) throws StorageException {
     var devices = new HashMap<String, String>();
     DeviceMapperUuid.list(new HostCommandRunner(commands), COMMAND)
         .forEach((number, uuid) -> {

@@ -3,11 +3,11 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.helper.CommandAllowlist;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
@@ -57,7 +57,7 @@ class DeviceFaultsTest {
   }
 
   @Test
-  void faultsAreFoundAtAnyDepth() throws StorageSystemException {
+  void faultsAreFoundAtAnyDepth() throws StorageException {
     answers.put(
         "lsblk",
         """
@@ -88,14 +88,14 @@ class DeviceFaultsTest {
   }
 
   @Test
-  void warnsIfTheDeviceStackIsUnreadable() throws StorageSystemException {
+  void warnsIfTheDeviceStackIsUnreadable() throws StorageException {
     answers.put("lsblk", "no JSON");
     assertThat(system.readHealthCheck().warnings())
         .anyMatch(warning -> warning.subject().startsWith("cannot inspect the devices below"));
   }
 
   @Test
-  void aGroupWithADuplicateIsNotChangedAndOthersAre() throws StorageSystemException {
+  void aGroupWithADuplicateIsNotChangedAndOthersAre() throws StorageException {
     var uuid =
         system.inventory().devices().stream()
             .filter(device -> device.path().equals("/dev/ubda"))
@@ -116,7 +116,7 @@ class DeviceFaultsTest {
   }
 
   @Test
-  void aShrunkDeviceIsNeitherResizedNorAllocated() throws StorageSystemException {
+  void aShrunkDeviceIsNeitherResizedNorAllocated() throws StorageException {
     deviceBytes = "2000000000";
     assertThat(plan("main", MaintenanceTask.RESIZE)).isEqualTo("pvresize /dev/ubda");
     deviceBytes = "500000000";
@@ -126,7 +126,7 @@ class DeviceFaultsTest {
   }
 
   @Test
-  void maintenanceIsPlannedWhereItApplies() throws StorageSystemException {
+  void maintenanceIsPlannedWhereItApplies() throws StorageException {
     assertThat(plan("main", MaintenanceTask.BACKUP)).isEqualTo("vgcfgbackup main");
     assertThat(plan("main/files-night", MaintenanceTask.AUTOACTIVATE))
         .isEqualTo("lvchange -kn main/files-night");
@@ -137,7 +137,7 @@ class DeviceFaultsTest {
         .hasMessageContaining("overflowed");
   }
 
-  private String uuid(String name) throws StorageSystemException {
+  private String uuid(String name) throws StorageException {
     var inventory = system.inventory();
     return inventory
         .pool(name)
@@ -147,7 +147,7 @@ class DeviceFaultsTest {
   }
 
   /// The last command of the plan without LVM's settings; empty when there is nothing to do.
-  private String plan(String name, MaintenanceTask task) throws StorageSystemException {
+  private String plan(String name, MaintenanceTask task) throws StorageException {
     var plan = system.preview(new Change.Maintain(uuid(name), task));
     if (plan.isEmpty()) {
       return "";

@@ -3,11 +3,11 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.SimulatedHost.LogicalVolume;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -47,7 +47,7 @@ class EncryptionTest {
             new Random(42));
   }
 
-  private Result apply(Change change) throws StorageSystemException {
+  private Result apply(Change change) throws StorageException {
     return system.apply(system.plan(change), ProgressMonitor.none()).result();
   }
 
@@ -60,7 +60,7 @@ class EncryptionTest {
   }
 
   @Test
-  void encryptsAndUnlocksANewVolume() throws StorageSystemException {
+  void encryptsAndUnlocksANewVolume() throws StorageException {
     var pool = host.pool("pool", 200);
     assertThat(apply(new Change.CreateVolume(pool.uuid, "my-own", 100 * MIB, none(), KEY)))
         .isEqualTo(Result.DONE);
@@ -77,7 +77,7 @@ class EncryptionTest {
   }
 
   @Test
-  void aThickVolumeIsUnlockedWithoutDiscards() throws StorageSystemException {
+  void aThickVolumeIsUnlockedWithoutDiscards() throws StorageException {
     apply(new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY));
     assertThat(ran().getLast()).startsWith("cryptsetup open --type luks --key-file");
   }
@@ -88,7 +88,7 @@ class EncryptionTest {
     var change = new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY);
     host.newVolumesHold = "ext4";
     assertThatThrownBy(() -> apply(change))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("precondition no longer holds: a is blank");
     assertThat(ran()).isEmpty();
     assertThat(host.volumes).isEmpty();
@@ -99,7 +99,7 @@ class EncryptionTest {
   }
 
   @Test
-  void resizesTheMappingBeforeTheFileSystem() throws StorageSystemException {
+  void resizesTheMappingBeforeTheFileSystem() throws StorageException {
     var ext = secret("ext4");
     assertThat(apply(extend(ext, 400))).isEqualTo(Result.DONE);
     assertThat(ran())
@@ -115,7 +115,7 @@ class EncryptionTest {
   }
 
   @Test
-  void finishesEachPartialGrowth() throws StorageSystemException {
+  void finishesEachPartialGrowth() throws StorageException {
     var xfs = secret("xfs");
     xfs.extents = 60;
     assertThat(apply(new Change.GrowFileSystem(xfs.uuid))).isEqualTo(Result.DONE);
@@ -128,7 +128,7 @@ class EncryptionTest {
   }
 
   @Test
-  void reportsUsageAndLockState() throws StorageSystemException {
+  void reportsUsageAndLockState() throws StorageException {
     var secret = secret("ext4");
     host.thick("other", 50).with("crypto_LUKS", "");
     var volume = system.inventory().volume("vg/secret").orElseThrow();
@@ -144,7 +144,7 @@ class EncryptionTest {
   }
 
   @Test
-  void remembersTheKeyFile() throws StorageSystemException {
+  void remembersTheKeyFile() throws StorageException {
     var lv = host.thick("secret", 50).with("crypto_LUKS", "");
     lv.inside = "ext4";
     assertThat(apply(new Change.Unlock(lv.uuid, KEY))).isEqualTo(Result.DONE);
@@ -158,7 +158,7 @@ class EncryptionTest {
   }
 
   @Test
-  void snapshotsAndClonesKnowTheKeyOfTheirOrigin() throws StorageSystemException {
+  void snapshotsAndClonesKnowTheKeyOfTheirOrigin() throws StorageException {
     host.pool("pool", 200);
     var home =
         host.thin("home", "pool", 50).encrypted("ext4", "/home").tagged(VolumeTags.keyFile(KEY));
@@ -169,7 +169,7 @@ class EncryptionTest {
   }
 
   @Test
-  void inspectsASnapshotWithItsKeyAndLocksItAgain() throws StorageSystemException {
+  void inspectsASnapshotWithItsKeyAndLocksItAgain() throws StorageException {
     var snapshot = snapshot();
     host.named("home").tagged(VolumeTags.keyFile(KEY));
     assertThat(system.inspect(request(snapshot), ProgressMonitor.none()).passed()).isTrue();
@@ -184,7 +184,7 @@ class EncryptionTest {
   void cannotInspectWithoutAKeyFile() {
     var snapshot = snapshot();
     assertThatThrownBy(() -> system.inspect(request(snapshot), ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Unsupported.class)
+        .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("cannot inspect vg/night: it is encrypted")
         .hasMessageContaining("unlock-volume vg/home FILE");
     assertThat(host.volumes).as("the clone is gone").hasSize(3);
@@ -192,7 +192,7 @@ class EncryptionTest {
 
   /// The origin, which has the key tag, is on another host.
   @Test
-  void aCopyUsesTheKeyFileOfAnotherCopy() throws StorageSystemException {
+  void aCopyUsesTheKeyFileOfAnotherCopy() throws StorageException {
     var night = snapshot().tagged(VolumeTags.copy("n"), VolumeTags.origin("far"));
     host.thin("before", "pool", 50)
         .tagged(VolumeTags.copy("b"), VolumeTags.origin("far"), VolumeTags.keyFile(KEY));

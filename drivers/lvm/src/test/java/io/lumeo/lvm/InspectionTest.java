@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.filesystem.MountSandbox;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
@@ -70,7 +70,7 @@ class InspectionTest {
   }
 
   @Test
-  void inspectsAThinSnapshotThroughATemporaryClone() throws StorageSystemException {
+  void inspectsAThinSnapshotThroughATemporaryClone() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     inside.exists("/restore/exists");
     var found =
@@ -97,7 +97,7 @@ class InspectionTest {
   }
 
   @Test
-  void linksAreResolvedInsideAndOnlyRegularFilesAreRead() throws StorageSystemException {
+  void linksAreResolvedInsideAndOnlyRegularFilesAreRead() throws StorageException {
     var checksums = new TreeMap<String, String>();
     Stream.of("absolute", "device", "loop", "out", "rotten", "up/other")
         .forEach(name -> checksums.put("leads/" + name, "ab12"));
@@ -133,7 +133,7 @@ class InspectionTest {
     "etc/there, 5, only 0 of its 5 bytes could be copied"
   })
   void onlyCompleteRegularFileOfBoundedSizeIsDownloaded(String path, String size, String problem)
-      throws StorageSystemException, IOException {
+      throws IOException {
     inside.answer("stat -c %s", new CommandResult(0, size + "\n", "", Duration.ZERO, false));
     inside.answer("head -c", new CommandResult(0, "", "", Duration.ZERO, false));
     var target = Files.createFile(directory.resolve("download"));
@@ -147,7 +147,7 @@ class InspectionTest {
   }
 
   @Test
-  void eachPartitionIsCheckedAndAFileThatIsInSeveralMustNameOne() throws StorageSystemException {
+  void eachPartitionIsCheckedAndAFileThatIsInSeveralMustNameOne() throws StorageException {
     var found = inspectDisk("vfat", "ext4", "xfs", "swap");
     assertThat(found.checks())
         .extracting(CheckOutcome::check, CheckOutcome::verdict)
@@ -165,7 +165,7 @@ class InspectionTest {
   }
 
   @Test
-  void aFileIsNotMissingIfAPartitionIsUnreadable() throws StorageSystemException {
+  void aFileIsNotMissingIfAPartitionIsUnreadable() throws StorageException {
     var found = inspectDisk("vfat", "ext4", "LVM2_member");
     assertThat(found.verdict()).isEqualTo(PASSED);
     assertThat(found.checks())
@@ -177,7 +177,7 @@ class InspectionTest {
   }
 
   /// Inspects a disk with partitions of these types; the first is the EFI partition.
-  private SnapshotInspectionReport inspectDisk(String... types) throws StorageSystemException {
+  private SnapshotInspectionReport inspectDisk(String... types) throws StorageException {
     var snapshot = thinSnapshot("ext4");
     inside.partitions = List.of(types);
     var files = List.of("/etc/there", "2:/etc/other");
@@ -200,7 +200,7 @@ class InspectionTest {
   })
   void distinguishesDamageFromHostLimitations(
       Verdict verdict, String type, String command, int exit, String output)
-      throws StorageSystemException {
+      throws StorageException {
     var request =
         new SnapshotInspectionRequest(
             thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
@@ -215,7 +215,7 @@ class InspectionTest {
     "FAILED, 4, Filesystem still has errors"
   })
   void aMountFailureIsDamageUnlessTheCheckerPasses(Verdict verdict, int exit, String output)
-      throws StorageSystemException {
+      throws StorageException {
     var request =
         new SnapshotInspectionRequest(
             thinSnapshot("ext4").uuid, true, List.of(), Map.of(), List.of(), null);
@@ -234,7 +234,7 @@ class InspectionTest {
     return snapshot;
   }
 
-  private void nothingIsLeft() throws StorageSystemException {
+  private void nothingIsLeft() throws StorageException {
     assertThat(host.volumes.values()).noneMatch(lv -> lv.name.startsWith("lumeo-verify-"));
     assertThat(system().unfinishedPlans()).isEmpty();
 
@@ -242,7 +242,7 @@ class InspectionTest {
   }
 
   @Test
-  void mountsXfsDespiteADuplicateUuid() throws StorageSystemException {
+  void mountsXfsDespiteADuplicateUuid() throws StorageException {
     var found =
         system()
             .inspect(
@@ -261,7 +261,7 @@ class InspectionTest {
   }
 
   @Test
-  void nothingIsWrittenToAClassicSnapshot() throws StorageSystemException {
+  void nothingIsWrittenToAClassicSnapshot() throws StorageException {
     host.thick("data", 10).with("xfs", "/data");
     var snapshot = host.classic("snap", "data", 3).with("xfs", "");
     inside.answer(
@@ -283,7 +283,7 @@ class InspectionTest {
   }
 
   @Test
-  void damageIsFound() throws StorageSystemException {
+  void damageIsFound() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     inside.answer("e2fsck", new CommandResult(4, "", "bad block", Duration.ZERO, false));
     var found = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
@@ -294,7 +294,7 @@ class InspectionTest {
   }
 
   @Test
-  void unmountableOrUnknownContentDoesNotPass() throws StorageSystemException {
+  void unmountableOrUnknownContentDoesNotPass() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     inside.answer(
         "mount -t ext4", new CommandResult(32, "", "bad superblock", Duration.ZERO, false));
@@ -310,7 +310,7 @@ class InspectionTest {
   }
 
   @Test
-  void aCloneThatAKilledInspectionLeftIsReportedAndRemoved() throws StorageSystemException {
+  void aCloneThatAKilledInspectionLeftIsReportedAndRemoved() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     inside.dieAt("e2fsck");
     var first = system();
@@ -337,7 +337,7 @@ class InspectionTest {
 
   /// An agent probes all volumes of a host, including this one.
   @Test
-  void removesABrieflyOpenClone() throws StorageSystemException {
+  void removesABrieflyOpenClone() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     inside.whenItRuns(
         "rmdir",
@@ -360,7 +360,7 @@ class InspectionTest {
   }
 
   @Test
-  void theCloneOfARunningInspectionIsNotALeftover() throws StorageSystemException {
+  void theCloneOfARunningInspectionIsNotALeftover() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     var left = new ArrayList<UnfinishedPlan>();
     inside.whenItRuns("e2fsck", () -> left.addAll(system().unfinishedPlans()));
@@ -375,14 +375,14 @@ class InspectionTest {
   void rejectsANonSnapshot() {
     var data = host.thick("data", 10).with("ext4", "/data");
     assertThatThrownBy(() -> system().inspect(request(data.uuid, null), ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Unsupported.class);
+        .isInstanceOf(StorageException.Unsupported.class);
     assertThatThrownBy(() -> system().inspect(request("nothing", null), ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.NotFound.class);
+        .isInstanceOf(StorageException.NotFound.class);
     var overflowed = host.classic("snap", "data", 3);
     overflowed.invalid = true;
     assertThatThrownBy(
             () -> system().inspect(request(overflowed.uuid, null), ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
   }
 
   /// A host with a few files in every file system.
@@ -412,7 +412,7 @@ class InspectionTest {
 
     /// An action that runs concurrently with a program.
     private interface ConcurrentAction {
-      void run() throws StorageSystemException;
+      void run() throws StorageException;
     }
 
     FakeFileHost(CommandRunner commands) {
@@ -461,7 +461,7 @@ class InspectionTest {
       if (other != null) {
         try {
           other.run();
-        } catch (StorageSystemException e) {
+        } catch (StorageException e) {
           throw new AssertionError(e);
         }
       }

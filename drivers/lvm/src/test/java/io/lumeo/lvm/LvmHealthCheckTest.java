@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -16,7 +17,6 @@ import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.CommandTranscript;
@@ -38,7 +38,7 @@ class LvmHealthCheckTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void includesLvmSpecificState(String recording) throws StorageSystemException {
+  void includesLvmSpecificState(String recording) throws StorageException {
     var recorded = CommandTranscript.ofLvmHost(recording);
     var checkup =
         checkup(
@@ -81,7 +81,7 @@ class LvmHealthCheckTest {
   }
 
   @Test
-  void backupsAreKnownByTheirSequence() throws StorageSystemException {
+  void backupsAreKnownByTheirSequence() throws StorageException {
     var recorded = CommandTranscript.ofLvmHost("debian12.transcript");
     var checkup =
         checkup(
@@ -97,7 +97,7 @@ class LvmHealthCheckTest {
 
   /// The doctor's tests cover the message of each check.
   @Test
-  void everyWarningAndFaultIsAProblem() throws StorageSystemException {
+  void everyWarningAndFaultIsAProblem() throws StorageException {
     var recorded = CommandTranscript.ofLvmHost("debian12.transcript");
     var seen =
         checkup(
@@ -142,7 +142,7 @@ class LvmHealthCheckTest {
     };
   }
 
-  private static LvmHealthCheck checkup(CommandRunner commands) throws StorageSystemException {
+  private static LvmHealthCheck checkup(CommandRunner commands) throws StorageException {
     var nowhere = Path.of("/nowhere");
     return new LvmStorageSystem(
             "host",

@@ -2,13 +2,13 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.SimulatedHost.InjectedFault;
 import io.lumeo.lvm.SimulatedHost.SimulatedCrash;
 import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.storage.Pool.AutoExtendRule;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -47,8 +47,7 @@ class PlanFaultInjectionTest {
   @TempDir Path directory;
 
   @SeededTest(seeds = 250, nightly = 1000)
-  void aPlanIsFinishedOrRolledBackAfterAnyFault(Random random)
-      throws StorageSystemException, IOException {
+  void aPlanIsFinishedOrRolledBackAfterAnyFault(Random random) throws IOException {
     var host = host();
     var unjournaled = recordUnjournaledChanges(host);
     var change = change(host, random);
@@ -197,7 +196,7 @@ class PlanFaultInjectionTest {
         if (!known) {
           unjournaled.add(arguments);
         }
-      } catch (StorageSystemException e) {
+      } catch (StorageException e) {
         throw new AssertionError(e);
       }
     });
@@ -238,7 +237,7 @@ class PlanFaultInjectionTest {
   private static boolean apply(LvmStorageSystem system, Plan plan) {
     try {
       return system.apply(plan, ProgressMonitor.none()).result() != Result.UNDONE;
-    } catch (StorageSystemException | SimulatedCrash e) {
+    } catch (StorageException | SimulatedCrash e) {
       assertThat(e).isNotNull();
       return false;
     }
@@ -249,27 +248,27 @@ class PlanFaultInjectionTest {
       for (var unfinished : system.unfinishedPlans()) {
         end(system, unfinished, random.nextBoolean());
       }
-    } catch (StorageSystemException | SimulatedCrash e) {
+    } catch (StorageException | SimulatedCrash e) {
       assertThat(e).isNotNull(); // retried when the host has recovered
     }
   }
 
   /// Rolls the plan back if requested and possible; otherwise finishes it.
   private static void end(LvmStorageSystem system, UnfinishedPlan unfinished, boolean back)
-      throws StorageSystemException {
+      throws StorageException {
     if (back) {
       try {
         assertThat(system.undo(unfinished, ProgressMonitor.none()).result())
             .isEqualTo(Result.UNDONE);
         return;
-      } catch (StorageSystemException.Refused irreversible) {
+      } catch (StorageException.Refused irreversible) {
         assertThat(irreversible).hasMessageContaining("finish the plan");
       }
     }
     system.resume(unfinished, ProgressMonitor.none());
   }
 
-  private void noLockIsLeft() throws StorageSystemException {
+  private void noLockIsLeft() throws StorageException {
     new PoolLockManager(directory.resolve("locks/host"))
         .acquire(SimulatedHost.GROUP_UUID, "vg")
         .close();

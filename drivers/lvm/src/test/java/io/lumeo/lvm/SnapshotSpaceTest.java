@@ -3,13 +3,13 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ class SnapshotSpaceTest {
     }
   }
 
-  private String uuid(String name) throws StorageSystemException {
+  private String uuid(String name) throws StorageException {
     var inventory = lvm.inventory();
     return inventory
         .pool(name)
@@ -110,7 +110,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void countsExclusiveAndSupersededBlocks() throws StorageSystemException {
+  void countsExclusiveAndSupersededBlocks() throws StorageException {
     assertThat(lvm.snapshotSpace(uuid("pool")))
         .containsExactly(new ReclaimableSnapshotSpace(uuid("home-snap"), 1310720, 50 * 65536));
     assertThat(asked.getFirst()).isEqualTo("dmsetup message vg-pool-tpool 0 reserve_metadata_snap");
@@ -121,7 +121,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void countsExclusiveBytesOfAnyVolume() throws StorageSystemException {
+  void countsExclusiveBytesOfAnyVolume() throws StorageException {
     var thick = host.thick("thick", 10).uuid;
     var expected = Map.of(uuid("home"), 3276800L, uuid("home-snap"), 1310720L, thick, 40L << 20);
     assertThat(lvm.exclusiveBytes(expected.keySet(), ProgressMonitor.none())).isEqualTo(expected);
@@ -129,7 +129,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void releasesTheMetadataSnapshotOnFailure() throws StorageSystemException {
+  void releasesTheMetadataSnapshotOnFailure() throws StorageException {
     failing = "thin_ls";
     var pool = uuid("pool");
     assertThatThrownBy(() -> lvm.snapshotSpace(pool)).hasMessageContaining("thin_ls");
@@ -185,7 +185,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void aPoolWhoseMetadataCouldFillMeanwhileIsNotRead() throws StorageSystemException {
+  void aPoolWhoseMetadataCouldFillMeanwhileIsNotRead() throws StorageException {
     host.named("pool").metadata = "75.01";
     var pool = uuid("pool");
     assertThatThrownBy(() -> lvm.snapshotSpace(pool))

@@ -2,10 +2,10 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
 import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.SyntheticLvmHost;
@@ -18,7 +18,7 @@ class SyntheticLvmHostTest {
   private static final int COUNT = 10_000;
 
   @Test
-  void readsTenThousandDistinctVolumes() throws StorageSystemException {
+  void readsTenThousandDistinctVolumes() throws StorageException {
     var host = new SyntheticLvmHost(COUNT);
     var state = new LvmStateReader(host, InstantSource.system()).read();
     var inventory = LvmInventoryMapper.of("many", state);

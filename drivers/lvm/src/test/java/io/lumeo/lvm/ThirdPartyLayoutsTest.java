@@ -4,11 +4,11 @@ import static io.lumeo.lvm.SimulatedHost.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -59,7 +59,7 @@ class ThirdPartyLayoutsTest {
     "open, lumeo.origin=Volume-0000-0000-0000-0000-0000-000002, THIN"
   })
   void classifiesSnapshotsByUse(String state, String tag, Volume.Kind kind)
-      throws StorageSystemException {
+      throws StorageException {
     var base = host.thin("base", "pool", 10);
     base.readOnly = true;
     var disk = host.thin("disk", "pool", 10).of("base").tagged(tag);
@@ -72,7 +72,7 @@ class ThirdPartyLayoutsTest {
   }
 
   @Test
-  void duplicateFileSystemsAreSkippedAtBoot() throws StorageSystemException {
+  void duplicateFileSystemsAreSkippedAtBoot() throws StorageException {
     var home = host.thin("home", "pool", 10);
     var old = host.thin("kept", "pool", 10).of("home");
     old.skip = false;
@@ -91,7 +91,7 @@ class ThirdPartyLayoutsTest {
   @ParameterizedTest
   @CsvSource({"7, 0, false", "0, 5, false", "0, 0, true"})
   void aPoolOfAnotherProgramGrowsAndTakesNoVolumes(int transaction, int used, boolean open)
-      throws StorageSystemException {
+      throws StorageException {
     runWithoutLvmsTransactions("vg-pool", transaction, used);
     pool.open = open;
 
@@ -102,7 +102,7 @@ class ThirdPartyLayoutsTest {
   }
 
   @Test
-  void aNewPoolAndOneFromABackupAreNotOfAnotherProgram() throws StorageSystemException {
+  void aNewPoolAndOneFromABackupAreNotOfAnotherProgram() throws StorageException {
     runWithoutLvmsTransactions("vg-pool", 0, 0);
     apply(new Change.CreateVolume(pool.uuid, "v", EXTENT, NONE));
 
@@ -118,7 +118,7 @@ class ThirdPartyLayoutsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"cache", "writecache"})
-  void aCachedVolumeHasTheKindOfItsOrigin(String type) throws StorageSystemException {
+  void aCachedVolumeHasTheKindOfItsOrigin(String type) throws StorageException {
     var data = cached(host.add("data", "raid1", 10), type, "cache,pool");
 
     assertThat(volume("data"))
@@ -139,8 +139,7 @@ class ThirdPartyLayoutsTest {
     "failed, '', '', FAILED"
   })
   void aCachedVolumeHasTheHealthOfItsParts(
-      String whole, String cache, String raid, HealthStatus.State state)
-      throws StorageSystemException {
+      String whole, String cache, String raid, HealthStatus.State state) throws StorageException {
     cached(host.add("data", "raid1", 10), "cache", "cache,pool").health = whole;
     host.named("fast").health = cache;
     host.named("data_corig").health = raid;
@@ -149,7 +148,7 @@ class ThirdPartyLayoutsTest {
   }
 
   @Test
-  void aPoolWithCachedDataGrows() throws StorageSystemException {
+  void aPoolWithCachedDataGrows() throws StorageException {
     cached(host.add("pool_tdata", "raid1", 100), "cache", "cache,pool").hidden = true;
 
     assertThat(pool().layout()).isEqualTo(new RaidLayout(1, 2));
@@ -157,7 +156,7 @@ class ThirdPartyLayoutsTest {
   }
 
   @Test
-  void aCacheVolumeNeedsANewerLvmForSnapshots() throws StorageSystemException {
+  void aCacheVolumeNeedsANewerLvmForSnapshots() throws StorageException {
     var data = cached(host.thick("data", 10), "cache", "cache,cachevol");
     var snapshot = new Change.CreateSnapshot(data.uuid, "s", STORE, true, true, NONE);
     assertRefused(snapshot, "LVM 2.03.16 cannot snapshot");
@@ -167,7 +166,7 @@ class ThirdPartyLayoutsTest {
   }
 
   @Test
-  void aCachedThinVolumeDrawsFromItsPoolAndHasNoSnapshots() throws StorageSystemException {
+  void aCachedThinVolumeDrawsFromItsPoolAndHasNoSnapshots() throws StorageException {
     var data = cached(host.thin("data", "pool", 10), "cache", "cache,pool");
 
     assertThat(volume("data"))
@@ -178,7 +177,7 @@ class ThirdPartyLayoutsTest {
   }
 
   @Test
-  void aVdoVolumeIsFoundByItsGroup() throws StorageSystemException {
+  void aVdoVolumeIsFoundByItsGroup() throws StorageException {
     host.add("vpool", "vdo,pool", 10);
     host.add("data", "vdo,sparse", 10).pool = "vpool";
 
@@ -186,7 +185,7 @@ class ThirdPartyLayoutsTest {
   }
 
   @Test
-  void aPoolsOptionsAreShownAndSet() throws StorageSystemException {
+  void aPoolsOptionsAreShownAndSet() throws StorageException {
     assertThat(pool().options()).isEqualTo(new Pool.Options("passdown", true, false));
     var change = new Change.SetErrorIfNoSpace(pool.uuid, true);
     assertThat(system.plan(change).steps().getLast().undo())
@@ -209,22 +208,22 @@ class ThirdPartyLayoutsTest {
     return front;
   }
 
-  private Volume volume(String name) throws StorageSystemException {
+  private Volume volume(String name) throws StorageException {
     return system.inventory().volume("vg/" + name).orElseThrow();
   }
 
-  private Pool pool() throws StorageSystemException {
+  private Pool pool() throws StorageException {
     return system.inventory().pool(pool.uuid).orElseThrow();
   }
 
-  private void apply(Change change) throws StorageSystemException {
+  private void apply(Change change) throws StorageException {
     assertThat(system.apply(system.plan(change), ProgressMonitor.none()).result())
         .isEqualTo(PlanOutcome.Result.DONE);
   }
 
   private void assertRefused(Change change, String why) {
     assertThatThrownBy(() -> system.plan(change))
-        .isInstanceOf(StorageSystemException.class)
+        .isInstanceOf(StorageException.class)
         .hasMessageContaining(why);
   }
 }

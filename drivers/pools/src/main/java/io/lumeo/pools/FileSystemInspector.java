@@ -1,8 +1,8 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -20,17 +20,17 @@ public interface FileSystemInspector {
   ///
   /// @param inspection the inspection name, which identifies leftovers if the process is killed
   /// @param device the volume; only read, and closed by the caller
-  /// @throws StorageSystemException if the inspection is unsupported or fails
+  /// @throws StorageException if the inspection is unsupported or fails
   /// @throws IOException if the device cannot be accessed
   SnapshotInspectionReport inspect(
       String inspection,
       BlockDevice device,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException, IOException;
+      throws IOException;
 
   /// Removes what an interrupted inspection has left on the host.
   ///
-  /// @throws StorageSystemException if the cleanup fails
-  default void removeLeftover(String inspection) throws StorageSystemException {}
+  /// @throws StorageException if the cleanup fails
+  default void removeLeftover(String inspection) throws StorageException {}
 }

@@ -1,14 +1,13 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
@@ -35,7 +34,7 @@ final class PoolChangeValidator {
 
   static void requireWritable(PoolSummary pool) throws Refused {
     if (!pool.isWritable()) {
-      throw new StorageSystemException.ReadOnly(
+      throw new StorageException.ReadOnly(
           pool.health().reason(), pool.health().remedies().toArray(Remedy[]::new));
     }
   }

@@ -7,7 +7,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.iostat.IoSample;
@@ -424,7 +423,7 @@ public class PoolHandle implements Closeable {
   public void delete(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
     try {
       VolumeTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());
-    } catch (StorageSystemException.Refused e) {
+    } catch (StorageException.Refused e) {
       throw new StorageException.Busy(String.valueOf(e.getMessage()));
     }
     exportController.runExclusively(

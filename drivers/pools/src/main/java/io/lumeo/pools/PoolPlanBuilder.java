@@ -1,8 +1,8 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -28,7 +28,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageSystemException {
+  protected VolumeRef volume(String uuid) throws StorageException {
     return state.ref(PoolChangeValidator.requireVolume(state, uuid));
   }
 
@@ -39,14 +39,14 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
 
   /// `thin-N` is reserved for the device with that id.
   @Override
-  protected void checkName(String name, @Nullable String renamed) throws StorageSystemException {
+  protected void checkName(String name, @Nullable String renamed) throws StorageException {
     if (renamed == null || !name.equals("thin-" + state.get(renamed).id().value())) {
       PoolChangeValidator.validate(() -> ThinVolumeManager.checkNewName(name));
     }
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageSystemException {
+  protected void checkRemovable(String uuid) throws StorageException {
     // The client of an inspection may not be gone yet; the step itself waits for it.
     if (!state.get(uuid).tags().contains(VolumeTags.VERIFY)) {
       PoolChangeValidator.requireNotInUse(state, state.get(uuid));
@@ -54,7 +54,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
   }
 
   @Override
-  protected VolumeHolders holders(String uuid) throws StorageSystemException {
+  protected VolumeHolders holders(String uuid) throws StorageException {
     return state.livingHolders(PoolChangeValidator.requireVolume(state, uuid));
   }
 

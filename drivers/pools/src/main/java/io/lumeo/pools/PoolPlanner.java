@@ -1,12 +1,12 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
@@ -58,7 +58,7 @@ final class PoolPlanner {
     this.builder = new PoolPlanBuilder(state, id, options);
   }
 
-  PoolPlanBuilder plan(Change change) throws StorageSystemException {
+  PoolPlanBuilder plan(Change change) throws StorageException {
     // Setting options is how a pool stops being read-only, and activating changes nothing.
     if (!(change instanceof SetPoolOptions
         || change instanceof Change.ClearErrors
@@ -178,7 +178,7 @@ final class PoolPlanner {
 
   // --- creation
 
-  private PoolPlanBuilder createVolume(CreateVolume change) throws StorageSystemException {
+  private PoolPlanBuilder createVolume(CreateVolume change) throws StorageException {
     if (change.keyFile() != null) {
       throw encryptionUnsupported();
     }
@@ -203,8 +203,7 @@ final class PoolPlanner {
         .expect("no data space is used until it is written");
   }
 
-  private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes)
-      throws StorageSystemException {
+  private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes) throws StorageException {
     var snapshots = new ArrayList<PoolAction.Snapshot>();
 
     for (var change : changes) {
@@ -232,7 +231,7 @@ final class PoolPlanner {
   }
 
   private PoolAction.Snapshot snapshot(ThinVolume origin, String name, Collection<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     var uuid = state.uuid(origin);
     var naming = builder.newSnapshot(uuid, name, tags);
     return new PoolAction.Snapshot(uuid, origin.name(), naming.storedName(), naming.tags());
@@ -252,7 +251,7 @@ final class PoolPlanner {
         new PoolAction.UndoCreate(only.name(), true, id.text()));
   }
 
-  private PoolPlanBuilder createClone(CreateClone change) throws StorageSystemException {
+  private PoolPlanBuilder createClone(CreateClone change) throws StorageException {
     boolean isOfInspection = CloneBasedInspector.isInspectionClone(change);
 
     var source = PoolChangeValidator.requireVolume(state, change.source());
@@ -280,7 +279,7 @@ final class PoolPlanner {
 
   // --- sizes
 
-  private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageSystemException {
+  private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageException {
     var volume = writable(change.volume());
     if (change.fileSystem() == FileSystemResize.GROW) {
       throw fileSystemResizeUnsupported();
@@ -298,7 +297,7 @@ final class PoolPlanner {
         .note("clients see the new size when they reconnect; the file system is not resized");
   }
 
-  private PoolPlanBuilder shrinkVolume(Change.ShrinkVolume change) throws StorageSystemException {
+  private PoolPlanBuilder shrinkVolume(Change.ShrinkVolume change) throws StorageException {
     var volume = writable(change.volume());
 
     long size = change.sizeBytes();
@@ -325,7 +324,7 @@ final class PoolPlanner {
         .note("data beyond the new size is lost; shrink the file system first");
   }
 
-  private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageSystemException {
+  private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageException {
     var volume = PoolChangeValidator.requireVolume(state, change.volume());
     var quota = PoolChangeValidator.normalizeQuota(change.quotaBytes());
     var description = quota == null ? "no quota" : "a quota of " + HumanFormat.bytes(quota);
@@ -342,7 +341,7 @@ final class PoolPlanner {
         .expect("'%s' will have %s", volume.name(), description);
   }
 
-  private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageSystemException {
+  private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireGrowth(
         "the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
@@ -360,7 +359,7 @@ final class PoolPlanner {
         .note("the pool cannot be shrunk afterwards");
   }
 
-  private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
+  private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireGrowth(
         "the pool's metadata", pool.status().metadataTotalBytes(), change.sizeBytes());
@@ -378,7 +377,7 @@ final class PoolPlanner {
     var file = pool.metadataFile();
     long missingBytes = file == null ? 0 : size - file.allocatedBytes() - file.diskFreeBytes();
     if (file != null && missingBytes > 0) {
-      throw new StorageSystemException.OutOfSpace(
+      throw new StorageException.OutOfSpace(
           "cannot extend the pool's metadata to %s: %s; free or add space there"
               .formatted(HumanFormat.bytes(size), file.describeDisk()),
           missingBytes);
@@ -404,7 +403,7 @@ final class PoolPlanner {
 
   // --- modification
 
-  private PoolPlanBuilder rollBack(RollBack change) throws StorageSystemException {
+  private PoolPlanBuilder rollBack(RollBack change) throws StorageException {
     var volume = writable(change.volume());
 
     var snapshot = PoolChangeValidator.requireVolume(state, change.snapshot());
@@ -438,7 +437,7 @@ final class PoolPlanner {
     return builder;
   }
 
-  private PoolPlanBuilder trim(Trim change) throws StorageSystemException {
+  private PoolPlanBuilder trim(Trim change) throws StorageException {
     var volume = writable(change.volume());
     return builder
         .requireVolume(volume)
@@ -449,7 +448,7 @@ final class PoolPlanner {
             "to reclaim the space of deleted files, trim the volume on the host where it is mounted");
   }
 
-  private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageSystemException {
+  private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     var wanted = configureAction(change.mode(), null);
     validate(wanted);
@@ -482,7 +481,7 @@ final class PoolPlanner {
             pool.uuid(), null, null, null, null, null, null, step, maximum, null, null));
   }
 
-  private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageSystemException {
+  private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     var wanted = new PoolAction.Configure(change);
     if (PoolActionChecker.isDone(wanted, state)) {
@@ -504,7 +503,7 @@ final class PoolPlanner {
     return builder.step("set the pool's options", wanted).expect("the pool has the new options");
   }
 
-  private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageSystemException {
+  private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     for (var volume : state.volumes()) {
       if (change.deletes(volume.id().value())) {
@@ -522,7 +521,7 @@ final class PoolPlanner {
         .expect("the pool has executed '%s'", text);
   }
 
-  private PoolPlanBuilder clearErrors(Change.ClearErrors change) throws StorageSystemException {
+  private PoolPlanBuilder clearErrors(Change.ClearErrors change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     return pool.ioErrors().isEmpty()
         ? builder.note("the pool has no disk errors")
@@ -533,7 +532,7 @@ final class PoolPlanner {
                 "this repairs nothing: a range that is still unreadable is reported again when it is read");
   }
 
-  private PoolPlanBuilder updateHolders(Change.UpdateHolders change) throws StorageSystemException {
+  private PoolPlanBuilder updateHolders(Change.UpdateHolders change) throws StorageException {
     if (change.action() == Change.HolderAction.PUBLISH) {
       throw new Unsupported("a Lumeo pool has no nodes; use a cluster");
     }
@@ -546,8 +545,7 @@ final class PoolPlanner {
         .orElse(builder);
   }
 
-  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change)
-      throws StorageSystemException {
+  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     var wanted = configureAction(null, change.enabled());
     if (PoolActionChecker.isDone(wanted, state)) {
@@ -562,7 +560,7 @@ final class PoolPlanner {
             "writes to a full pool %s", change.enabled() ? "fail immediately" : "wait for space");
   }
 
-  private PoolPlanBuilder setAutoExtend(SetAutoExtend change) throws StorageSystemException {
+  private PoolPlanBuilder setAutoExtend(SetAutoExtend change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     var rule = change.rule();
     var wanted = rule == null ? fixedStepAction(0, null) : autoExtendAction(rule);
@@ -622,7 +620,7 @@ final class PoolPlanner {
     }
   }
 
-  private PoolPlanBuilder activate(Activate change) throws StorageSystemException {
+  private PoolPlanBuilder activate(Activate change) throws StorageException {
     var volume = PoolChangeValidator.requireVolume(state, change.volume());
     if (!change.active()) {
       throw new Unsupported(
@@ -632,7 +630,7 @@ final class PoolPlanner {
     return builder.requireVolume(volume).note("'%s' is already active", volume.name());
   }
 
-  private ThinVolume writable(String uuid) throws StorageSystemException {
+  private ThinVolume writable(String uuid) throws StorageException {
     builder.checkWritable(uuid);
     return state.get(uuid);
   }

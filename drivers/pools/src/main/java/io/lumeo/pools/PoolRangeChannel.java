@@ -1,13 +1,12 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.io.IOException;
 
 /// A channel that keeps its pool open. Once a server has taken the pool, its completed writes are
-/// durable, and its I/O fails with [StorageSystemException.Busy].
+/// durable, and its I/O fails with [StorageException.Busy].
 final class PoolRangeChannel extends ForwardingRangeChannel {
   private final VolumeRangeChannel channel;
   private final SharedPoolConnection.PoolReference pool;
@@ -19,27 +18,27 @@ final class PoolRangeChannel extends ForwardingRangeChannel {
   }
 
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     try (pool) {
       pool.change(_ -> {
         channel.close();
         return true;
       });
-    } catch (StorageSystemException.Busy busy) {
+    } catch (StorageException.Busy busy) {
       if (!pool.isHandedOver()) {
         throw busy;
       }
     } catch (IOException e) {
-      throw IoExceptionMapper.map("close the pool", e);
+      throw StorageException.withContext("close the pool", e);
     }
   }
 
   @Override
-  protected <T> T forward(ChannelCall<T> call) throws StorageSystemException {
+  protected <T> T forward(ChannelCall<T> call) throws StorageException {
     try {
       return pool.call(_ -> call.apply(channel));
     } catch (IOException e) {
-      throw IoExceptionMapper.map("reach the pool", e);
+      throw StorageException.withContext("reach the pool", e);
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.BeginCopy;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.TreeSet;
 /// is tagged as incomplete, and becomes a snapshot when the transfer ends.
 record PoolReplicationPlanner(PoolState state, PoolPlanBuilder builder) {
 
-  PoolPlanBuilder begin(BeginCopy change) throws StorageSystemException {
+  PoolPlanBuilder begin(BeginCopy change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireFreeSpace(state.pool());
     requireZeroing(state.pool());
@@ -46,7 +46,7 @@ record PoolReplicationPlanner(PoolState state, PoolPlanBuilder builder) {
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete. The
   /// freeze detects open clients, and waits for one that has just left.
-  PoolPlanBuilder seal(String uuid, boolean complete) throws StorageSystemException {
+  PoolPlanBuilder seal(String uuid, boolean complete) throws StorageException {
     var volume = PoolChangeValidator.requireVolume(state, uuid);
     builder.requireVolume(volume);
     if (!VolumeTags.isIncompleteCopy(volume.tags())) {

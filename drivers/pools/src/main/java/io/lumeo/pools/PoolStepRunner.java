@@ -1,13 +1,12 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.PartiallyApplied;
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.PartiallyApplied;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
@@ -47,7 +46,7 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   /// Runs a single-step plan. The step is one atomic commit, so no journal is needed and the
   /// engine's result is trusted.
   PlanOutcome runSingle(ExecutablePlan<PoolPlanStep> prepared, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var step = prepared.steps().getFirst();
     progress.report(step.title(), 0, 1);
     if (progress.isCancelled()) {
@@ -76,8 +75,7 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   }
 
   /// Rereads the pool and only the volumes affected by the action.
-  private void refreshVolumes(List<ThinVolume> touched, PoolAction action)
-      throws StorageSystemException {
+  private void refreshVolumes(List<ThinVolume> touched, PoolAction action) throws StorageException {
     var names = new ArrayList<>(action.newNames());
     if (action instanceof PoolAction.Relabel relabel) {
       names.add(relabel.newName());
@@ -87,16 +85,16 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
     try {
       now = PoolState.readNamed(names, pool, clock.instant());
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read the pool state after applying the change", e);
+      throw StorageException.withContext("read the pool state after applying the change", e);
     }
   }
 
   @Override
-  public void refresh() throws StorageSystemException {
+  public void refresh() throws StorageException {
     try {
       now = PoolState.read(pool, clock.instant());
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read the pool state", e);
+      throw StorageException.withContext("read the pool state", e);
     }
   }
 
@@ -116,14 +114,14 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   }
 
   @Override
-  public Optional<String> blockingReason(PoolPlanStep step) throws StorageSystemException {
+  public Optional<String> blockingReason(PoolPlanStep step) throws StorageException {
     refresh();
     return PoolActionChecker.blockingReason(step.action(), now);
   }
 
   @Override
   public void run(PoolPlanStep step, ProgressMonitor progress)
-      throws StepFailedException, StorageSystemException {
+      throws StepFailedException, StorageException {
     perform(step, progress, "the plan is unfinished");
     refresh();
     if (!isRerunOnResume(step) && !isDone(step)) {
@@ -137,14 +135,14 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
 
   /// @param advice appended to the error if the outcome is unknown
   private void perform(PoolPlanStep step, ProgressMonitor progress, String advice)
-      throws StepFailedException, StorageSystemException {
+      throws StepFailedException, StorageException {
     try {
       long freed = pool.run(step.action(), now, engineProgress(step, progress));
       if (step.action() instanceof PoolAction.Trim trim) {
         messages.add("%s reclaimed from '%s'".formatted(HumanFormat.bytes(freed), trim.name()));
       }
     } catch (IOException e) {
-      handleFailure(step, IoExceptionMapper.map(step.title(), e), advice);
+      handleFailure(step, StorageException.withContext(step.title(), e), advice);
     }
   }
 
@@ -157,24 +155,24 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   }
 
   /// A step that failed may still have been done, as when a reply was lost.
-  private void handleFailure(PoolPlanStep step, StorageSystemException failure, String advice)
-      throws StepFailedException, StorageSystemException {
+  private void handleFailure(PoolPlanStep step, StorageException failure, String advice)
+      throws StepFailedException, StorageException {
     try {
       refresh();
-    } catch (StorageSystemException readFailure) {
-      throw new Unreachable(
+    } catch (StorageException readFailure) {
+      throw new Unavailable(
           "it is not known whether plan %s could %s: %s; %s"
               .formatted(plan, step.title(), failure.getMessage(), advice),
           failure);
     }
     // Busy means that nothing was done; any visible effect came from another client.
-    if (failure instanceof StorageSystemException.Busy || !isDone(step)) {
+    if (failure instanceof StorageException.Busy || !isDone(step)) {
       throw new StepFailedException(failure);
     }
   }
 
   @Override
-  public void rollBack(PoolPlanStep step) throws StorageSystemException {
+  public void rollBack(PoolPlanStep step) throws StorageException {
     var undo = step.undo();
     if (undo == null) {
       throw new AssertionError(

@@ -3,16 +3,14 @@ package io.lumeo.pools;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.StalePlan;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.pools.SharedPoolConnection.PoolTask;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
@@ -141,7 +139,7 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return withPool(pool -> PoolInventoryMapper.of(name, readState(pool), pool::damage));
   }
 
@@ -156,7 +154,7 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageException {
     return withPool(pool -> {
       if (pool.summary().uuid().equals(uuid)) {
         return JsonRecordMapper.fields(pool.pool());
@@ -172,17 +170,17 @@ public final class PoolStorageSystem implements StorageSystem {
   private record VolumeDetails(int id, long snapshotTime) {}
 
   @Override
-  public List<UsageSample> usage() throws StorageSystemException {
+  public List<UsageSample> usage() throws StorageException {
     return withPool(pool -> PoolInventoryMapper.usage(readState(pool), pool::damage));
   }
 
   @Override
-  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+  public IoSample ioCounters(Inventory seen) throws StorageException {
     return withPool(PoolHandle::ioCounters);
   }
 
   @Override
-  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return withPool(service -> {
       var state = readState(service);
       PoolChangeValidator.requirePool(state, pool);
@@ -198,13 +196,13 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return freedBytes(eachAlone(volumes), progress);
   }
 
   @Override
   public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return withPool(pool -> countFreed(pool, readState(pool), sets, progress));
   }
 
@@ -216,7 +214,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   private static Map<String, Long> countFreed(
       PoolHandle pool, PoolState state, Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var byUuid = new HashMap<String, ThinVolume>();
     state.volumes().forEach(volume -> byUuid.put(state.uuid(volume), volume));
     var bytes = new LinkedHashMap<String, Long>();
@@ -238,7 +236,7 @@ public final class PoolStorageSystem implements StorageSystem {
           };
       progress.report(action, bytes.size(), sets.size());
       if (progress.isCancelled()) {
-        throw new StorageSystemException.Cancelled(
+        throw new StorageException.Cancelled(
             "the space calculation was stopped before it reached volume '%s'"
                 .formatted(volume.name()));
       }
@@ -247,20 +245,20 @@ public final class PoolStorageSystem implements StorageSystem {
       } catch (StorageException.NotFound _) {
         // It was deleted since it was listed, and is left out.
       } catch (IOException e) {
-        throw IoExceptionMapper.map(action, e);
+        throw StorageException.withContext(action, e);
       }
     }
     return bytes;
   }
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     return delta(snapshot, base, 0, Integer.MAX_VALUE);
   }
 
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageSystemException {
+      throws StorageException {
     return withPool(pool -> {
       var state = readState(pool);
       var newer = PoolChangeValidator.requireVolume(state, snapshot).name();
@@ -289,13 +287,13 @@ public final class PoolStorageSystem implements StorageSystem {
         }
         return new SnapshotDelta(written, emptied);
       } catch (IOException e) {
-        throw IoExceptionMapper.map("list the changed blocks of '%s'".formatted(newer), e);
+        throw StorageException.withContext("list the changed blocks of '%s'".formatted(newer), e);
       }
     });
   }
 
   @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     return withPool(pool -> {
       var volume = PoolChangeValidator.requireVolume(readState(pool), snapshot);
       if (!volume.isSnapshot()) {
@@ -317,7 +315,7 @@ public final class PoolStorageSystem implements StorageSystem {
   /// processes, until the result is closed or a server starts.
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       var use = connections.acquire();
       try {
@@ -329,18 +327,18 @@ public final class PoolStorageSystem implements StorageSystem {
                   found.name(), pool.volumes().open(found.id()), () -> {}, parts),
               use);
         });
-      } catch (IOException | StorageSystemException | RuntimeException e) {
+      } catch (IOException | RuntimeException e) {
         use.close();
         throw e;
       }
     } catch (IOException e) {
-      throw IoExceptionMapper.map("open a volume of " + name, e);
+      throw StorageException.withContext("open a volume of " + name, e);
     }
   }
 
   @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
+      throws StorageException {
     withDevice(
         volume,
         "list the mappings of",
@@ -366,24 +364,24 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-      throws StorageSystemException {
+      throws StorageException {
     return checksums(volume, ranges, unitBytes, _ -> {});
   }
 
   @Override
   public List<String> checksums(
       String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
-      throws StorageSystemException {
+      throws StorageException {
     return withDevice(
         volume, "read", device -> DataChecksums.read(device, ranges, unitBytes, onRead));
   }
 
   @Override
-  public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+  public boolean repair(String volume, DataRepair repair) throws StorageException {
     return changePool(_ -> repairRange(volume, repair));
   }
 
-  private boolean repairRange(String volume, DataRepair repair) throws StorageSystemException {
+  private boolean repairRange(String volume, DataRepair repair) throws StorageException {
     if (repair.damaged().equals(DataChecksums.UNMAPPED)) {
       return withPool(pool -> {
         pool.volumes()
@@ -411,38 +409,37 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @FunctionalInterface
   private interface DeviceTask<T> {
-    T run(ThinDevice device) throws IOException, StorageSystemException;
+    T run(ThinDevice device) throws IOException;
   }
 
-  private <T> T withDevice(String uuid, String verb, DeviceTask<T> work)
-      throws StorageSystemException {
+  private <T> T withDevice(String uuid, String verb, DeviceTask<T> work) throws StorageException {
     return withPool(pool -> {
       var volume = PoolChangeValidator.requireVolume(readState(pool), uuid);
       try (var device = pool.volumes().open(volume.id())) {
         return work.run(device);
       } catch (IOException e) {
-        throw IoExceptionMapper.map("%s '%s'".formatted(verb, volume.name()), e);
+        throw StorageException.withContext("%s '%s'".formatted(verb, volume.name()), e);
       }
     });
   }
 
-  private PoolState readState() throws StorageSystemException {
+  private PoolState readState() throws StorageException {
     return withPool(this::readState);
   }
 
-  private PoolState readState(PoolHandle pool) throws StorageSystemException {
+  private PoolState readState(PoolHandle pool) throws StorageException {
     try {
       var state = PoolState.read(pool, clock.instant());
       lastState = state;
       return state;
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read the pool state", e);
+      throw StorageException.withContext("read the pool state", e);
     }
   }
 
   /// Returns the state needed to plan a change. Volumes are listed only if they have changed, and
   /// never for a snapshot of a known volume.
-  private PoolState stateFor(Change change, PoolHandle pool) throws StorageSystemException {
+  private PoolState stateFor(Change change, PoolHandle pool) throws StorageException {
     var last = lastState;
     if (last == null) {
       return readState(pool);
@@ -466,30 +463,30 @@ public final class PoolStorageSystem implements StorageSystem {
       }
       return state;
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read the pool state", e);
+      throw StorageException.withContext("read the pool state", e);
     }
   }
 
   /// Like [#withPool], but a starting server waits for the end of `work`.
-  private <T> T changePool(PoolTask<T> work) throws StorageSystemException {
+  private <T> T changePool(PoolTask<T> work) throws StorageException {
     try (var use = connections.acquire()) {
       return use.change(work);
     } catch (IOException e) {
-      throw IoExceptionMapper.map("reach the pool of " + name, e);
+      throw StorageException.withContext("reach the pool of " + name, e);
     }
   }
 
   /// Opens the pool for the time of `work`.
-  private <T> T withPool(PoolTask<T> work) throws StorageSystemException {
+  private <T> T withPool(PoolTask<T> work) throws StorageException {
     try (var use = connections.acquire()) {
       return use.call(work);
     } catch (IOException e) {
-      throw IoExceptionMapper.map("reach the pool of " + name, e);
+      throw StorageException.withContext("reach the pool of " + name, e);
     }
   }
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     // A snapshot needs only three names, which are always reread.
     return change instanceof Change.CreateSnapshot
         ? planFromCachedState(change)
@@ -497,24 +494,24 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Plan planFromCachedState(Change change) throws StorageSystemException {
+  public Plan planFromCachedState(Change change) throws StorageException {
     return plan(withPool(pool -> stateFor(change, pool)), change);
   }
 
   private ExecutablePlan<PoolPlanStep> prepare(PoolState state, Change change, PlanId id)
-      throws StorageSystemException {
+      throws StorageException {
     return new PoolPlanner(state, id, options)
         .plan(change)
         .build(name, change, state.pool().uuid(), state.pool().sequence());
   }
 
   /// Retries briefly, because a client that has just disconnected may still be listed.
-  private Plan plan(PoolState first, Change change) throws StorageSystemException {
+  private Plan plan(PoolState first, Change change) throws StorageException {
     var waiting = new RetryWindow(clientGrace, Duration.ofMillis(20));
     for (var state = first; ; state = withPool(pool -> stateFor(change, pool))) {
       try {
         return prepare(state, change, PlanId.generate(clock.instant(), random)).plan();
-      } catch (StorageSystemException.Busy inUse) {
+      } catch (StorageException.Busy inUse) {
         if (clientGrace.isZero() || !waiting.awaitNextAttempt()) {
           throw inUse;
         }
@@ -523,7 +520,7 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     var state = lastState;
     return state == null
         ? StorageSystem.super.preview(change)
@@ -531,7 +528,7 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     plan.checkBelongsTo(name);
     if (plan.isEmpty()) {
       return new PlanOutcome(
@@ -545,8 +542,7 @@ public final class PoolStorageSystem implements StorageSystem {
     return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : changePool(work);
   }
 
-  private PlanOutcome locked(String uuid, PoolTask<PlanOutcome> work)
-      throws StorageSystemException {
+  private PlanOutcome locked(String uuid, PoolTask<PlanOutcome> work) throws StorageException {
     try (var _ = locks.acquire(uuid, "the pool of " + name)) {
       return changePool(work);
     }
@@ -557,7 +553,7 @@ public final class PoolStorageSystem implements StorageSystem {
       PoolState state,
       ExecutablePlan<PoolPlanStep> prepared,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return prepared.steps().size() == 1
         ? new PoolStepRunner(pool, clock, new PlanId(prepared.plan().id()), state)
             .runSingle(prepared, progress)
@@ -575,8 +571,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   /// Rebuilds the plan from the current state and checks that it is unchanged. A single-step plan
   /// tolerates changes to other volumes, so concurrent clients do not conflict.
-  private ExecutablePlan<PoolPlanStep> replan(Plan plan, PoolState state)
-      throws StorageSystemException {
+  private ExecutablePlan<PoolPlanStep> replan(Plan plan, PoolState state) throws StorageException {
     PoolChangeValidator.requirePool(state, plan.pool());
     if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
       throw new StalePlan(
@@ -592,18 +587,18 @@ public final class PoolStorageSystem implements StorageSystem {
   // --- interrupted plans
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
     var pending = journal.unfinished();
     try {
       return Stream.concat(pending.stream(), inspections().leftovers().stream()).toList();
-    } catch (StorageSystemException.Unreachable unreachable) {
+    } catch (StorageException.Unavailable unreachable) {
       // Leftovers are found once the pool is reachable again.
       return pending;
     }
   }
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
     boolean isClean =
         journal.unfinished().isEmpty()
             && seen.volumes().stream()
@@ -613,7 +608,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
     return CloneBasedInspector.isLeftover(unfinished)
@@ -623,18 +618,18 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return recover(unfinished, progress, PlanExecutor::undo);
   }
 
   @FunctionalInterface
   private interface RecoveryAction {
-    PlanOutcome apply(PlanExecutor<PoolPlanStep> pending) throws StorageSystemException;
+    PlanOutcome apply(PlanExecutor<PoolPlanStep> pending) throws StorageException;
   }
 
   private PlanOutcome recover(
       UnfinishedPlan unfinished, ProgressMonitor progress, RecoveryAction recovery)
-      throws StorageSystemException {
+      throws StorageException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
     try (var _ = locks.acquire(plan.pool(), "the pool of " + name)) {
@@ -654,7 +649,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     return inspections().inspect(request, progress);
   }
 
@@ -678,7 +673,7 @@ public final class PoolStorageSystem implements StorageSystem {
       try (var device = devices.open(clone.name())) {
         return host.inspect(inspection, device, request, progress);
       } catch (IOException e) {
-        throw IoExceptionMapper.map("reach the pool of " + name, e);
+        throw StorageException.withContext("reach the pool of " + name, e);
       }
     };
   }

@@ -1,7 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
@@ -27,7 +26,7 @@ final class SharedPoolConnection {
   /// Work on an open pool.
   @FunctionalInterface
   interface PoolTask<T> {
-    T run(PoolHandle pool) throws StorageSystemException, IOException;
+    T run(PoolHandle pool) throws IOException;
   }
 
   SharedPoolConnection(PoolConnector access) {
@@ -78,13 +77,13 @@ final class SharedPoolConnection {
 
     /// Runs work that can be repeated.
     ///
-    /// @throws StorageSystemException.Busy if a server took the pool before the work had ended
-    <T> T call(PoolTask<T> work) throws StorageSystemException, IOException {
+    /// @throws StorageException.Busy if a server took the pool before the work had ended
+    <T> T call(PoolTask<T> work) throws IOException {
       requireNotHandedOver();
       T result;
       try {
         result = work.run(pool);
-      } catch (StorageSystemException | IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException e) {
         requireNotHandedOver();
         throw e;
       }
@@ -93,7 +92,7 @@ final class SharedPoolConnection {
     }
 
     /// Runs work that a handover must not interrupt.
-    <T> T change(PoolTask<T> work) throws StorageSystemException, IOException {
+    <T> T change(PoolTask<T> work) throws IOException {
       changes.readLock().lock();
       try {
         return call(work);
@@ -113,14 +112,14 @@ final class SharedPoolConnection {
       }
     }
 
-    private void requireNotHandedOver() throws StorageSystemException {
+    private void requireNotHandedOver() throws StorageException {
       if (!isHandedOver) {
         return;
       }
       synchronized (SharedPoolConnection.this) {
         throw closeFailure != null
-            ? IoExceptionMapper.map("commit the pool for its server", closeFailure)
-            : new StorageSystemException.Busy(
+            ? StorageException.withContext("commit the pool for its server", closeFailure)
+            : new StorageException.Busy(
                 "a starting server has taken over the pool %s; run the command again"
                     .formatted(pool.volumes().files().metadata()));
       }

@@ -2,7 +2,6 @@ package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -113,7 +112,7 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
       @Override
       PoolSummary summary() throws IOException {
         if (gone) {
-          throw new StorageException.Failed("the server does not answer");
+          throw new StorageException.Unavailable("the server does not answer");
         }
         return super.summary();
       }
@@ -151,7 +150,7 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
       case FAILS -> throw new StorageException.InvalidArgument("not today");
       case SERVER_IS_GONE -> {
         gone = true;
-        throw new StorageException.Failed("the server does not answer");
+        throw new StorageException.Unavailable("the server does not answer");
       }
       case DIES_AFTER, RESPONSE_LOST -> {}
     }
@@ -160,7 +159,7 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
   private void after() throws IOException {
     switch (fault) {
       case DIES_AFTER -> throw new SimulatedCrash();
-      case RESPONSE_LOST -> throw new StorageException.Failed("the answer was cut");
+      case RESPONSE_LOST -> throw new StorageException.Unavailable("the answer was cut");
       case DIES_BEFORE, FAILS, SERVER_IS_GONE -> {}
     }
   }
@@ -170,26 +169,26 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
     return List.of("--dir", "/srv/pool");
   }
 
-  PlanOutcome apply(Change change) throws StorageSystemException {
+  PlanOutcome apply(Change change) throws StorageException {
     return apply(system.plan(change));
   }
 
-  PlanOutcome apply(Plan plan) throws StorageSystemException {
+  PlanOutcome apply(Plan plan) throws StorageException {
     return system.apply(plan, ProgressMonitor.none());
   }
 
-  Volume volume(String name) throws StorageSystemException {
+  Volume volume(String name) throws StorageException {
     return system
         .inventory()
         .volume("pool/" + name)
         .orElseThrow(() -> new AssertionError("no volume " + name));
   }
 
-  boolean has(String name) throws StorageSystemException {
+  boolean has(String name) throws StorageException {
     return system.inventory().volume("pool/" + name).isPresent();
   }
 
-  String uuid(String name) throws StorageSystemException {
+  String uuid(String name) throws StorageException {
     return volume(name).uuid();
   }
 
@@ -198,19 +197,19 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
   }
 
   /// A volume that Lumeo made.
-  String createManaged(String name) throws StorageSystemException {
+  String createManaged(String name) throws StorageException {
     apply(new Change.CreateVolume(pool(), name, MIB, tags()));
     return uuid(name);
   }
 
   /// A volume that a person made.
-  String createUnmanaged(String name) throws IOException, StorageSystemException {
+  String createUnmanaged(String name) throws IOException {
     volumes.createVolume(name, MIB, Set.of(), null, null);
     return uuid(name);
   }
 
   /// A snapshot that Lumeo made.
-  String snapshot(String origin, String name) throws StorageSystemException {
+  String snapshot(String origin, String name) throws StorageException {
     apply(new Change.CreateSnapshot(uuid(origin), name, null, true, true, tags()));
     return uuid(name);
   }

@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.FaultInjectingPool.Fault;
 import io.lumeo.pools.FaultInjectingPool.SimulatedCrash;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
@@ -57,7 +56,7 @@ class PoolInspectionTest {
         BlockDevice device,
         SnapshotInspectionRequest wanted,
         ProgressMonitor progress)
-        throws StorageSystemException, IOException {
+        throws IOException {
       assertThat(another().unfinishedPlans()).as("others see that somebody is at it").isEmpty();
       if (fails) {
         throw new CommandFailed("nbdfuse is not there");
@@ -103,7 +102,7 @@ class PoolInspectionTest {
         new Random(seed++));
   }
 
-  private List<String> names() throws StorageSystemException {
+  private List<String> names() throws StorageException {
     return system.inventory().volumes().stream().map(Volume::name).toList();
   }
 
@@ -133,8 +132,7 @@ class PoolInspectionTest {
           .isInstanceOf(StorageException.OutOfSpace.class);
     }
     var clone = new Change.CreateClone(request.snapshot(), "c", true, FaultInjectingPool.tags());
-    assertThatThrownBy(() -> system.plan(clone))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class);
+    assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageException.OutOfSpace.class);
 
     assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
     assertThat(host.seen).containsExactly(5);

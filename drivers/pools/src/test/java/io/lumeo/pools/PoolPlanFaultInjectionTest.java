@@ -5,14 +5,14 @@ import static io.lumeo.pools.FaultInjectingPool.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.PartiallyApplied;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.FaultInjectingPool.Fault;
 import io.lumeo.pools.FaultInjectingPool.SimulatedCrash;
 import io.lumeo.storage.Pool.AutoExtendRule;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.PartiallyApplied;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -43,7 +43,7 @@ class PoolPlanFaultInjectionTest {
 
   @FunctionalInterface
   interface ChangeFactory {
-    Change in(FaultInjectingPool pool) throws StorageSystemException;
+    Change in(FaultInjectingPool pool) throws StorageException;
   }
 
   /// A change of a pool with the volume `v`, its snapshot `s` and, in the trash, the volume `old`.
@@ -109,14 +109,13 @@ class PoolPlanFaultInjectionTest {
   }
 
   /// A complete replicated snapshot.
-  private static String arrived(FaultInjectingPool pool, String name)
-      throws StorageSystemException {
+  private static String arrived(FaultInjectingPool pool, String name) throws StorageException {
     pool.apply(copy(pool, name, null));
     pool.apply(new Change.CompleteCopy(pool.uuid(name)));
     return pool.uuid(name);
   }
 
-  private static String old(FaultInjectingPool pool) throws StorageSystemException {
+  private static String old(FaultInjectingPool pool) throws StorageException {
     return pool.system.inventory().volumes().stream()
         .filter(volume -> VolumeTags.trashedNameIn(volume.tags()).isPresent())
         .findFirst()
@@ -124,7 +123,7 @@ class PoolPlanFaultInjectionTest {
         .uuid();
   }
 
-  private FaultInjectingPool pool() throws IOException, StorageSystemException {
+  private FaultInjectingPool pool() throws IOException {
     var pool = new FaultInjectingPool(directory.resolve("pool" + pools++));
     pool.createManaged("v");
     pool.write("v", 1);
@@ -240,7 +239,7 @@ class PoolPlanFaultInjectionTest {
         Fault.FAILS,
         (pool, plan, before, after) -> {
           assertThatThrownBy(() -> pool.apply(plan))
-              .isInstanceOf(StorageSystemException.class)
+              .isInstanceOf(StorageException.class)
               .hasMessageContaining("not today");
           var left = pool.system.unfinishedPlans();
           if (left.isEmpty()) {
@@ -273,7 +272,7 @@ class PoolPlanFaultInjectionTest {
         Fault.SERVER_IS_GONE,
         (pool, plan, before, after) -> {
           assertThatThrownBy(() -> pool.apply(plan))
-              .isInstanceOf(Unreachable.class)
+              .isInstanceOf(Unavailable.class)
               .hasMessageContaining("it is not known whether");
           if (plan.steps().size() == 1) {
             assertThat(captureState(pool, plan)).isEqualTo(before);
@@ -283,7 +282,7 @@ class PoolPlanFaultInjectionTest {
           var left = pool.system.unfinishedPlans();
           assertThat(left).hasSize(1);
           assertThatThrownBy(() -> pool.system.resume(left.getFirst(), ProgressMonitor.none()))
-              .isInstanceOf(Unreachable.class);
+              .isInstanceOf(Unavailable.class);
           pool.clearFault();
           var outcome = pool.system.resume(left.getFirst(), ProgressMonitor.none());
           assertThat(captureState(pool, plan))

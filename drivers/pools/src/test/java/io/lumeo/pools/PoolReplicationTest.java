@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -77,19 +77,19 @@ class PoolReplicationTest {
       return List.of();
     }
 
-    PlanOutcome apply(Change change) throws StorageSystemException {
+    PlanOutcome apply(Change change) throws StorageException {
       return system.apply(system.plan(change), ProgressMonitor.none());
     }
 
-    String pool() throws StorageSystemException {
+    String pool() throws StorageException {
       return system.basicInventory().pools().getFirst().uuid();
     }
 
-    Volume volume(String name) throws StorageSystemException {
+    Volume volume(String name) throws StorageException {
       return system.basicInventory().volume("pool/" + name).orElseThrow();
     }
 
-    Volume snapshot(String name) throws StorageSystemException {
+    Volume snapshot(String name) throws StorageException {
       now = now.plusSeconds(60);
       apply(new Change.CreateSnapshot(volume("v").uuid(), name, null, true, true, new TreeSet<>()));
       return volume(name);
@@ -131,7 +131,7 @@ class PoolReplicationTest {
   }
 
   private SnapshotCopyResult copy(Volume snapshot, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return new SnapshotCopier(
             here.system,
             there.system,
@@ -277,7 +277,7 @@ class PoolReplicationTest {
       // The agent polls the pool concurrently, and its files can be open only once.
       assertThat(there.volume("c").data().usedBytes()).isEqualTo(BLOCK);
       assertThatThrownBy(() -> there.apply(new Change.CompleteCopy(uuid)))
-          .isInstanceOf(StorageSystemException.Busy.class);
+          .isInstanceOf(StorageException.Busy.class);
       parts.zero();
     }
     assertThat(there.volume("c").data().usedBytes()).isZero();

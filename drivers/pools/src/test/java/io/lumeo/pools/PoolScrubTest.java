@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.backup.BackupImage;
@@ -18,7 +19,6 @@ import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ScryptCost;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
@@ -122,7 +122,7 @@ class PoolScrubTest {
         .hasMessageContaining("cannot back up v@later: its data is damaged");
     assertThatThrownBy(() -> cloneOne("c")).hasMessageContaining("cannot clone");
     assertThatThrownBy(() -> system.plan(new Change.RollBack(uuid("v"), later, true, null)))
-        .isInstanceOf(StorageSystemException.Damaged.class);
+        .isInstanceOf(StorageException.Damaged.class);
     assertThatThrownBy(
             () -> new SnapshotCopier(system, system, APPLIER).preview(later, pool().uuid()))
         .hasMessageContaining("cannot copy");
@@ -137,7 +137,7 @@ class PoolScrubTest {
     var change = bytes(512);
     write("v", ROTTEN + 512, change);
     var two = snapshot("two");
-    assertThatThrownBy(() -> backUp(two)).isInstanceOf(StorageSystemException.Damaged.class);
+    assertThatThrownBy(() -> backUp(two)).isInstanceOf(StorageException.Damaged.class);
     var before = read("v");
 
     assertThat(damaged(scrub(ScrubMode.REPAIR))).containsExactly("v", "v@two");
@@ -166,8 +166,7 @@ class PoolScrubTest {
     APPLIER.apply(system, new Change.Delete(uuid("one")));
     write("v", 0, bytes(SIZE / 2));
 
-    assertThatThrownBy(() -> backUp(snapshot("two")))
-        .isInstanceOf(StorageSystemException.Damaged.class);
+    assertThatThrownBy(() -> backUp(snapshot("two"))).isInstanceOf(StorageException.Damaged.class);
   }
 
   @Test
@@ -422,7 +421,7 @@ class PoolScrubTest {
             "own", connector, directory.resolve("state"), InstantSource.system(), new Random());
   }
 
-  private void addRepository() throws StorageSystemException {
+  private void addRepository() throws StorageException {
     var store =
         ObjectStores.open(
             directory.resolve("repository" + repositories.size()).toString(),
@@ -432,14 +431,14 @@ class PoolScrubTest {
         ResticRepository.create(store, "secret", InstantSource.system(), new ScryptCost(2, 2, 1)));
   }
 
-  private SnapshotUploader.UploadResult backUp(String uuid) throws StorageSystemException {
+  private SnapshotUploader.UploadResult backUp(String uuid) throws StorageException {
     var inventory = system.inventory();
     var snapshot = inventory.volume(uuid).orElseThrow();
     return new SnapshotUploader(system, inventory, snapshot, repositories.getLast())
         .upload(new SnapshotUploader.UploadOptions(snapshot.name(), null, null), APPLIER, QUIET);
   }
 
-  private ScrubReport scrub(ScrubMode mode) throws StorageSystemException {
+  private ScrubReport scrub(ScrubMode mode) throws StorageException {
     return new PoolScrubber(system, pool(), mode, APPLIER, RateLimiter.unlimited(), QUIET)
         .run(repositories, List.of());
   }
@@ -451,7 +450,7 @@ class PoolScrubTest {
         .toList();
   }
 
-  private Pool pool() throws StorageSystemException {
+  private Pool pool() throws StorageException {
     return system.inventory().pools().getFirst();
   }
 

@@ -7,21 +7,21 @@ import static io.lumeo.pools.FaultInjectingPool.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.StalePlan;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.StalePlan;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
@@ -76,7 +76,7 @@ class PoolStorageSystemTest {
   }
 
   private void assertRefused(
-      Change change, Class<? extends StorageSystemException> type, String expectedText) {
+      Change change, Class<? extends StorageException> type, String expectedText) {
     assertThatThrownBy(() -> pool.system.plan(change))
         .isInstanceOf(type)
         .hasMessageContaining(expectedText)
@@ -187,7 +187,7 @@ class PoolStorageSystemTest {
     }
   }
 
-  private long sequence() throws StorageSystemException {
+  private long sequence() throws StorageException {
     return pool.system.inventory().pools().getFirst().sequence();
   }
 
@@ -874,7 +874,7 @@ class PoolStorageSystemTest {
     }
     assertRefused(
         new Change.RollBack(v, s, true, "before"),
-        StorageSystemException.OutOfSpace.class,
+        StorageException.OutOfSpace.class,
         "out of data space");
     assertThat(pool.apply(new Change.RollBack(v, s, true, null)).result()).isEqualTo(Result.DONE);
   }
@@ -1044,7 +1044,7 @@ class PoolStorageSystemTest {
           }
         };
     assertThatThrownBy(() -> pool.system.apply(plan, stopping))
-        .isInstanceOf(StorageSystemException.Cancelled.class);
+        .isInstanceOf(StorageException.Cancelled.class);
     assertThat(pool.system.unfinishedPlans()).isEmpty();
     assertThat(pool.has("s")).isFalse();
   }

@@ -165,10 +165,10 @@ final class PoolState {
   /// Rejects I/O if the pool is closed or has failed.
   void requireReadable() throws StorageException {
     if (closed) {
-      throw new StorageException.Failed("the pool is closed; open it again");
+      throw new StorageException.Unavailable("the pool is closed; open it again");
     }
     if (mode == PoolMode.FAIL) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the pool has failed: its metadata cannot be read",
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
@@ -263,7 +263,7 @@ final class PoolState {
   void requireCommitted() throws StorageException {
     var failure = lastFailure;
     if (failure != null) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the pool rolled back to its last commit and is read-only: later writes may be lost",
           failure,
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));

@@ -407,7 +407,7 @@ public final class ThinDevice implements BlockDevice {
   /// Checks that a shrink has not been superseded, in which case it must not free any more blocks.
   ///
   /// @throws StorageException.Busy if another operation changed the size or content
-  /// @throws StorageException.Failed if the device is closed or lost
+  /// @throws StorageException.Unavailable if the device is closed or lost
   public void requireCurrent(PendingShrink shrink) throws StorageException {
     requireOpen();
     if (state.shrink != shrink) {
@@ -738,16 +738,16 @@ public final class ThinDevice implements BlockDevice {
   void requireOpen() throws StorageException {
     pool.requireReadable();
     if (closed.get()) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "thin device %s is closed; open it again".formatted(state.id));
     }
     if (state.isReverted && survivesRestarts && !wasReverted) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "thin device %s lost completed writes when the pool rolled back to its last commit; attach it again"
               .formatted(state.id));
     }
     if (state.lost) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "thin device %s was lost when the pool rolled back to its last commit; close it"
               .formatted(state.id));
     }

@@ -309,7 +309,7 @@ public final class ThinPool implements Closeable {
 
   static void requireNotLost(ThinDeviceState device) throws StorageException {
     if (device.lost) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "thin device %s was lost when the pool rolled back to its last commit; close it"
               .formatted(device.id));
     }

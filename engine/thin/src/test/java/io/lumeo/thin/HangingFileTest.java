@@ -94,7 +94,7 @@ class HangingFileTest {
       useOtherVolume();
       volumes.close();
       allocation.open();
-      assertThatThrownBy(reserve::join).isInstanceOf(StorageException.Failed.class);
+      assertThatThrownBy(reserve::join).isInstanceOf(StorageException.Unavailable.class);
       assertThat(volumes.storedOptions().reserveSpace()).isFalse();
     }
   }

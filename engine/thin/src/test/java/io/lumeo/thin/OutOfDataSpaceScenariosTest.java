@@ -281,7 +281,7 @@ class OutOfDataSpaceScenariosTest {
     try (var scenario = new ThinPoolFixture(8)) {
       scenario.data.close();
       assertThatThrownBy(() -> scenario.pool().extendData(16 * BLOCK))
-          .isInstanceOf(StorageException.Failed.class);
+          .isInstanceOf(StorageException.Unavailable.class);
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.WRITE);
       assertThat(scenario.pool().status().dataTotalBlocks()).isEqualTo(8);
     }
@@ -323,7 +323,7 @@ class OutOfDataSpaceScenariosTest {
       try (var writer = waitingWrite(scenario, device)) {
         device.close();
         assertThatThrownBy(writer::join)
-            .isInstanceOf(StorageException.Failed.class)
+            .isInstanceOf(StorageException.Unavailable.class)
             .hasMessageContaining("is closed");
       }
       var other = scenario.device(1, 8);
@@ -349,7 +349,7 @@ class OutOfDataSpaceScenariosTest {
         device.close();
         gate.open();
         assertThatThrownBy(writer::join)
-            .isInstanceOf(StorageException.Failed.class)
+            .isInstanceOf(StorageException.Unavailable.class)
             .hasMessageContaining("thin device 1 is closed");
       }
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.OUT_OF_DATA_SPACE);

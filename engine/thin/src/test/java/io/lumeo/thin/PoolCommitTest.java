@@ -480,9 +480,11 @@ class PoolCommitTest {
     scenario.pool().close();
     assertRefused(open, "the pool is closed");
     assertThatThrownBy(() -> scenario.pool().createThin(new ThinDeviceId(1)))
-        .isInstanceOf(StorageException.Failed.class);
-    assertThatThrownBy(() -> scenario.device(0, 64)).isInstanceOf(StorageException.Failed.class);
-    assertThatThrownBy(() -> scenario.pool().commit()).isInstanceOf(StorageException.Failed.class);
+        .isInstanceOf(StorageException.Unavailable.class);
+    assertThatThrownBy(() -> scenario.device(0, 64))
+        .isInstanceOf(StorageException.Unavailable.class);
+    assertThatThrownBy(() -> scenario.pool().commit())
+        .isInstanceOf(StorageException.Unavailable.class);
     open.close();
     scenario.clock.advance(Duration.ofMinutes(5));
     scenario.checkConsistent();
@@ -499,7 +501,7 @@ class PoolCommitTest {
           device::flush
         }) {
       assertThatThrownBy(refused::run)
-          .isInstanceOf(StorageException.Failed.class)
+          .isInstanceOf(StorageException.Unavailable.class)
           .hasMessageContaining(why);
     }
   }

@@ -251,7 +251,7 @@ class NbdLimitsTest {
           @Override
           public void read(long offset, MemorySegment into) throws IOException {
             if (offset < 2 * MIB && offset + into.byteSize() > 2 * MIB - 1) {
-              throw new StorageException.Failed("a sector cannot be read");
+              throw new StorageException.Unavailable("a sector cannot be read");
             }
             super.read(offset, into);
           }

@@ -11,6 +11,7 @@ import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.AuditSpaceReserve;
 import io.lumeo.audit.SecretRedactor;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigParseResult;
@@ -26,7 +27,6 @@ import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -449,7 +449,7 @@ public final class Agent implements AutoCloseable {
         }
         // The polls report an unreachable system.
         loop.failure()
-            .filter(failure -> !(failure instanceof StorageSystemException))
+            .filter(failure -> !(failure instanceof StorageException))
             .ifPresent(failure ->
                 faults.add(
                     ComponentSupervisor.fault(component, ComponentSupervisor.reasonOf(failure))));

@@ -1,8 +1,8 @@
 package io.lumeo.agent;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.storage.StorageSystemException;
 import java.util.Map;
 
 /// Maps a host's kernel block devices to volumes. The driver supplies it.
@@ -15,7 +15,7 @@ public record BlockDeviceMapping(HostCommand command, Reader reader) {
   public interface Reader {
     /// Maps the number of each device, such as `253:7`, to the uuid of its volume or pool.
     ///
-    /// @throws StorageSystemException if the devices cannot be listed
-    Map<String, String> read(CommandRunner commands) throws StorageSystemException;
+    /// @throws StorageException if the devices cannot be listed
+    Map<String, String> read(CommandRunner commands) throws StorageException;
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.agent;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -7,7 +8,6 @@ import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -67,14 +67,14 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
   /// Measures the snapshots of the counted volumes, and returns the counts with the results.
   ///
   /// @param warnings receives a failure, after which the space of the snapshots is unknown
-  /// @throws StorageSystemException.Cancelled if `progress` is cancelled
+  /// @throws StorageException.Cancelled if `progress` is cancelled
   public static Map<String, Count> measureSnapshots(
       Map<String, Count> counts,
       StorageSystem system,
       Inventory inventory,
       ProgressMonitor progress,
       Consumer<String> warnings)
-      throws StorageSystemException.Cancelled {
+      throws StorageException.Cancelled {
     var sets = new HashMap<String, Set<String>>();
     snapshotsByVolume(inventory)
         .forEach((uuid, snapshots) ->
@@ -88,9 +88,9 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
             .forEach((uuid, bytes) ->
                 measured.computeIfPresent(uuid, (_, count) -> count.withSnapshots(bytes)));
       }
-    } catch (StorageSystemException.Cancelled cancelled) {
+    } catch (StorageException.Cancelled cancelled) {
       throw cancelled;
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       warnings.accept("cannot compute the space used by snapshots: " + failure.getMessage());
     }
     return measured;

@@ -2,7 +2,6 @@ package io.lumeo.agent;
 
 import io.lumeo.agent.process.ThreadLivenessTracker;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,7 +37,7 @@ final class HostJobLoop implements Runnable {
   @FunctionalInterface
   interface Round {
     /// Runs the round and returns when the next is due.
-    Instant perform() throws StorageSystemException, IOException, InterruptedException;
+    Instant perform() throws IOException, InterruptedException;
   }
 
   /// @param timeout how long a round may take beside the commands that it waits for

@@ -13,6 +13,7 @@ import io.lumeo.agent.runs.ScrubScheduler;
 import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.MetricUnit;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.AutoExtendTargetKind;
@@ -20,7 +21,6 @@ import io.lumeo.policies.PollInterval;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -160,7 +160,7 @@ final class HostWorker {
         publish(readInventory(true), began, true);
       }
       return isStale;
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       publishFailure(failure.getMessage());
       return true;
     } catch (RuntimeException problem) {
@@ -199,7 +199,7 @@ final class HostWorker {
         if (isRecoveryDue() && isFullInventory && recover(seen)) {
           seen = readInventory(true);
         }
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         publishFailure(failure.getMessage());
         return Optional.empty();
       } catch (RuntimeException | Error bug) {
@@ -232,7 +232,7 @@ final class HostWorker {
   /// leftovers show only on the host: each new inventory is searched for them.
   ///
   /// @return whether anything was recovered, which makes the inventory stale
-  private boolean recover(Inventory seen) throws StorageSystemException, IOException {
+  private boolean recover(Inventory seen) throws IOException {
     recoveredNanos = time.nanos();
     isInDoubt = false;
     var recovered = InterruptedPlanRecovery.RecoveryResult.PARTIAL;
@@ -247,7 +247,7 @@ final class HostWorker {
     return recovered != InterruptedPlanRecovery.RecoveryResult.NOTHING;
   }
 
-  private Inventory readInventory(boolean force) throws StorageSystemException {
+  private Inventory readInventory(boolean force) throws StorageException {
     var known = inventory;
     var count = applied.get(); // read first, so that a concurrent change triggers another inventory
     if (force || count != appliedAtInventory || known == null || isOld(known)) {
@@ -371,7 +371,7 @@ final class HostWorker {
   /// Creates due snapshots and deletes expired ones.
   ///
   /// @return when the next snapshot is due
-  Instant snapshot() throws StorageSystemException, IOException, InterruptedException {
+  Instant snapshot() throws IOException, InterruptedException {
     if (!isReady) {
       return time.instant().plus(MIN_POLL_INTERVAL);
     }
@@ -385,7 +385,7 @@ final class HostWorker {
   /// Verifies and trims what is due.
   ///
   /// @return when the next is due
-  Instant maintain() throws StorageSystemException, IOException, InterruptedException {
+  Instant maintain() throws IOException, InterruptedException {
     if (!isReady) {
       return time.instant().plus(MIN_POLL_INTERVAL);
     }
@@ -399,7 +399,7 @@ final class HostWorker {
   }
 
   /// Cleans up after destinations that are no longer configured.
-  Instant cleanUpTransfers() throws StorageSystemException, IOException {
+  Instant cleanUpTransfers() throws IOException {
     var seen = recent;
     if (!isReady || seen == null) {
       return time.instant().plus(MIN_POLL_INTERVAL);
@@ -450,7 +450,7 @@ final class HostWorker {
 
   /// Only a destination that gets this host's snapshots is worth a new inventory.
   private Instant transfer(Predicate<PolicySettings> usesDestination, Transfer transfer)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var seen = recent;
     boolean isUsed =
         state.configuration().get().policies().stream()

@@ -1,10 +1,10 @@
 package io.lumeo.agent;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -37,23 +37,23 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return scoped(system.inventory());
   }
 
   @Override
-  public Inventory basicInventory() throws StorageSystemException {
+  public Inventory basicInventory() throws StorageException {
     return scoped(system.basicInventory());
   }
 
   @Override
-  public Inventory lastInventory() throws StorageSystemException {
+  public Inventory lastInventory() throws StorageException {
     return scoped(system.lastInventory());
   }
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     var diagnosis = system.diagnose(advisors);
     return new HealthCheckResult(
         scoped(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
@@ -91,12 +91,12 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     return system.plan(tagged(change));
   }
 
   @Override
-  public Plan planFromCachedState(Change change) throws StorageSystemException {
+  public Plan planFromCachedState(Change change) throws StorageException {
     return system.planFromCachedState(tagged(change));
   }
 

@@ -11,6 +11,7 @@ import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.configuration.SecretReader;
@@ -26,7 +27,6 @@ import io.lumeo.state.StateDatabaseException;
 import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
@@ -464,7 +464,7 @@ class AgentTest {
         system("one").plan(new Change.ExtendVolume(raw, 2 * GIB, Change.FileSystemResize.GROW));
     system("one").unreliable(new Random(1), 1, EnumSet.of(InjectedFault.HALF));
     assertThatThrownBy(() -> system("one").apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.PartiallyApplied.class);
+        .isInstanceOf(StorageException.PartiallyApplied.class);
     system("one").reliable();
     start();
     await().until(() -> !records("plan.finish").isEmpty());

@@ -11,7 +11,6 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -152,7 +151,7 @@ class HangingRoundTest {
     }
   }
 
-  private void noLockIsLeft() throws IOException, StorageSystemException {
+  private void noLockIsLeft() throws IOException {
     var locks = directory.resolve("state/locks/one");
     try (var files = Files.list(locks)) {
       for (var file : files.toList()) {

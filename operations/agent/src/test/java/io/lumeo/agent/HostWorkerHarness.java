@@ -1,10 +1,10 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.process.ClockJumpDetector;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.AutoExtendTargetKind;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +63,7 @@ final class HostWorkerHarness {
             work::monitor, work::snapshot, work::maintain, work::cleanUpTransfers)) {
       try {
         loop.perform();
-      } catch (StorageSystemException | RuntimeException failure) {
+      } catch (StorageException | RuntimeException failure) {
         failed.add(failure);
       }
     }

@@ -3,13 +3,13 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.process.ClockJumpDetector;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.FakeDriver;
@@ -75,7 +75,7 @@ class HostWorkerTest {
           new ForwardingStorageSystem(
               new FakeDriver().open("host", Map.of(), directory, fixture.time)) {
             @Override
-            public Plan plan(Change change) throws StorageSystemException {
+            public Plan plan(Change change) throws StorageException {
               return super.plan(
                   change instanceof Change.GrowFileSystem
                       ? new Change.SetTags(

@@ -2,7 +2,6 @@ package io.lumeo.agent;
 
 import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.configuration.settings.SnapshotCopySettings;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -22,7 +21,7 @@ public final class SequentialReplicator {
   }
 
   /// Returns when the next round is due.
-  public Instant round() throws StorageSystemException, IOException {
+  public Instant round() throws IOException {
     var here = context.system().basicInventory();
     replicator.cleanUp(here);
     var times = new TreeSet<>(List.of(Instant.MAX));

@@ -1,9 +1,9 @@
 package io.lumeo.configuration;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.YamlEditor;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,8 +24,8 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
 
   /// Appends an item.
   ///
-  /// @throws StorageSystemException if the file cannot be edited safely
-  public List<ConfigSourceFile> add(Map<String, Object> item) throws StorageSystemException {
+  /// @throws StorageException if the file cannot be edited safely
+  public List<ConfigSourceFile> add(Map<String, Object> item) throws StorageException {
     var file = sources.stream().filter(source -> source.file().equals(ownFile())).findFirst();
     if (file.isPresent()) {
       return with(new YamlEditor(file.get()).append(List.of(list), item).source());
@@ -34,16 +34,15 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
   }
 
   /// The value of an item's key.
-  Optional<Object> get(String name, String key) throws StorageSystemException.NotFound {
+  Optional<Object> get(String name, String key) throws StorageException.NotFound {
     var location = locate(name);
     return location.file().copy(List.of(list, location.index(), key));
   }
 
   /// Sets keys of an item. A key such as `retention.daily` is nested.
   ///
-  /// @throws StorageSystemException if the item does not exist, or its file cannot be edited safely
-  public List<ConfigSourceFile> set(String name, Map<String, Object> keys)
-      throws StorageSystemException {
+  /// @throws StorageException if the item does not exist, or its file cannot be edited safely
+  public List<ConfigSourceFile> set(String name, Map<String, Object> keys) throws StorageException {
     var location = locate(name);
     var file = location.file();
     for (var entry : keys.entrySet()) {
@@ -56,8 +55,8 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
 
   /// Removes an item.
   ///
-  /// @throws StorageSystemException if the item does not exist, or its file cannot be edited safely
-  public List<ConfigSourceFile> remove(String name) throws StorageSystemException {
+  /// @throws StorageException if the item does not exist, or its file cannot be edited safely
+  public List<ConfigSourceFile> remove(String name) throws StorageException {
     var location = locate(name);
     var file = location.file().remove(List.of(list), location.index()).source();
     boolean isEmpty =
@@ -68,9 +67,9 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
 
   /// Adds a name to another list, or removes it, in each file that has that list.
   ///
-  /// @throws StorageSystemException if a file cannot be edited safely
+  /// @throws StorageException if a file cannot be edited safely
   public ConfigListEditor withReference(List<Object> path, String name, boolean isListed)
-      throws StorageSystemException {
+      throws StorageException {
     var edited = new ArrayList<ConfigSourceFile>();
     for (var source : sources) {
       var file = new YamlEditor(source);
@@ -96,7 +95,7 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
     return COMMENT + "\n" + list + ":";
   }
 
-  private Location locate(String name) throws StorageSystemException.NotFound {
+  private Location locate(String name) throws StorageException.NotFound {
     for (var source : sources) {
       var file = new YamlEditor(source);
       if (file.get(List.of(list)).orElse(null) instanceof List<?> items) {
@@ -107,7 +106,7 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
         }
       }
     }
-    throw new StorageSystemException.NotFound(
+    throw new StorageException.NotFound(
         "the configuration has no '%s' under '%s'".formatted(ConfigErrorText.sanitize(name), list));
   }
 

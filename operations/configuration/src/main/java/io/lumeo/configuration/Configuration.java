@@ -2,6 +2,7 @@ package io.lumeo.configuration;
 
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.channel.NotificationChannel;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.AlertChannelsConfigSection;
 import io.lumeo.configuration.settings.AlertsConfigSection;
 import io.lumeo.configuration.settings.AuditSettings;
@@ -26,7 +27,6 @@ import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
-import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -209,16 +209,15 @@ public record Configuration(
 
   /// Returns the policy with this id.
   ///
-  /// @throws StorageSystemException.NotFound if it does not exist; the message lists the configured
-  ///   ids
-  public PolicySettings policy(String id) throws StorageSystemException.NotFound {
+  /// @throws StorageException.NotFound if it does not exist; the message lists the configured ids
+  public PolicySettings policy(String id) throws StorageException.NotFound {
     for (var policy : policies) {
       if (policy.id().equals(id)) {
         return policy;
       }
     }
     var ids = policies.stream().map(PolicySettings::id).collect(Collectors.joining(", "));
-    throw new StorageSystemException.NotFound(
+    throw new StorageException.NotFound(
         "policy '%s' does not exist; configured policies: %s"
             .formatted(ConfigErrorText.sanitize(id), ids.isEmpty() ? "none" : ids));
   }

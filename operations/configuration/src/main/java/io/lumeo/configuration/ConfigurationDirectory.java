@@ -1,9 +1,9 @@
 package io.lumeo.configuration;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -79,10 +79,9 @@ public final class ConfigurationDirectory {
 
   /// Checks that [#replace] has the permissions it needs, without changing anything.
   ///
-  /// @throws StorageSystemException if a directory is not writable
+  /// @throws StorageException if a directory is not writable
   /// @throws IOException if the current files cannot be read
-  public void checkReplaceable(List<ConfigSourceFile> sources)
-      throws StorageSystemException, IOException {
+  public void checkReplaceable(List<ConfigSourceFile> sources) throws IOException {
     var changed = new ArrayList<>(dropInFiles());
     for (var source : sources) {
       var file = file(source);
@@ -94,7 +93,7 @@ public final class ConfigurationDirectory {
     for (var file : changed) {
       var directory = (Files.exists(file.resolveSibling("")) ? file : main).resolveSibling("");
       if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             ("no permission to modify %s; nothing was changed; use the command line as a"
                     + " user with write access")
                 .formatted(file));

@@ -1,11 +1,11 @@
 package io.lumeo.configuration;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.YamlEditor;
-import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -147,8 +147,8 @@ public final class ConfigurationImporter {
 
   /// Adds the settings to the new machine's files.
   ///
-  /// @throws StorageSystemException if a file cannot be edited safely
-  public ImportResult importInto(List<ConfigSourceFile> files) throws StorageSystemException {
+  /// @throws StorageException if a file cannot be edited safely
+  public ImportResult importInto(List<ConfigSourceFile> files) throws StorageException {
     var present = merge(files);
     var sources = files;
     var result =

@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -10,7 +11,6 @@ import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -38,9 +38,9 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   /// volumes.
   ///
   /// @param names the resolver of the system under its configured name
-  /// @throws StorageSystemException if the volume cannot be resolved
+  /// @throws StorageException if the volume cannot be resolved
   public static VolumeSelector selector(VolumeNameResolver names, String volume)
-      throws StorageSystemException {
+      throws StorageException {
     if (volume.isEmpty()) {
       return selector(names, "*");
     }
@@ -83,25 +83,25 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   ///
   /// @param removedIds the ids of removed policies whose snapshots remain. A policy knows its
   ///   snapshots by its id, so a new one with such an id would delete them
-  /// @throws StorageSystemException.Refused if the id is taken, or a policy does the same already
+  /// @throws StorageException.Refused if the id is taken, or a policy does the same already
   public List<ConfigSourceFile> add(String id, PolicyChange requested, Set<String> removedIds)
-      throws StorageSystemException {
+      throws StorageException {
     var schedule = Objects.requireNonNull(requested.schedule());
     for (var other : configuration.policies()) {
       if (other.migration().isEmpty()
           && other.volumes().equals(requested.volumes())
           && other.timetable().schedule().equals(schedule)) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "policy '%s' already has the same volumes and schedule; change that policy instead"
                 .formatted(other.id()));
       }
     }
     if (find(id).isPresent()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "policy '%s' already exists; change it, or choose another name".formatted(id));
     }
     if (removedIds.contains(id)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           ("snapshots of the removed policy '%s' still exist, and a new policy with that"
                   + " name would delete them")
               .formatted(id),
@@ -140,17 +140,17 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   ///
   /// @param to the destination host
   /// @param pool the destination pool; empty if the host has only one
-  /// @throws StorageSystemException.Refused if the volume is already being migrated
+  /// @throws StorageException.Refused if the volume is already being migrated
   public List<ConfigSourceFile> addMigration(
       String id,
       PolicyChange requested,
       MigrationSettings migration,
       String to,
       Optional<String> pool)
-      throws StorageSystemException {
+      throws StorageException {
     for (var other : configuration.policies()) {
       if (other.migration().filter(its -> its.volume().equals(migration.volume())).isPresent()) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "the volume is already being migrated by %s; finish or cancel that migration first"
                 .formatted(other.id()));
       }
@@ -171,15 +171,14 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
 
   /// Updates a policy.
   ///
-  /// @throws StorageSystemException if the policy does not exist, the volume of a migration would
-  ///   change, or the file cannot be edited safely
-  public List<ConfigSourceFile> change(String id, PolicyChange requested)
-      throws StorageSystemException {
+  /// @throws StorageException if the policy does not exist, the volume of a migration would change,
+  ///   or the file cannot be edited safely
+  public List<ConfigSourceFile> change(String id, PolicyChange requested) throws StorageException {
     var policy = configuration.policy(id);
     if (policy.migration().isPresent()
         && !requested.volumes().isEmpty()
         && !requested.volumes().equals(policy.volumes())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "policy '%s' is a migration; its volume cannot be changed".formatted(id));
     }
     var retention = retention(requested.keep(), requested, policy.retention());
@@ -200,10 +199,10 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
 
   /// The files without a policy. Its snapshots are not touched.
   ///
-  /// @throws StorageSystemException.Refused for a migration, whose volume may be fenced
-  public List<ConfigSourceFile> remove(String id) throws StorageSystemException {
+  /// @throws StorageException.Refused for a migration, whose volume may be fenced
+  public List<ConfigSourceFile> remove(String id) throws StorageException {
     if (configuration.policy(id).migration().isPresent()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "policy '%s' is a migration".formatted(id),
           RemedyAction.CANCEL_MIGRATION.of(id).withInstruction("cancel the migration: {command}"));
     }
@@ -212,9 +211,8 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
 
   /// Removes any policy, including that of a finished migration.
   ///
-  /// @throws StorageSystemException if the policy does not exist, or its file cannot be edited
-  ///   safely
-  public List<ConfigSourceFile> forceRemove(String id) throws StorageSystemException {
+  /// @throws StorageException if the policy does not exist, or its file cannot be edited safely
+  public List<ConfigSourceFile> forceRemove(String id) throws StorageException {
     return policies().remove(configuration.policy(id).id());
   }
 
@@ -222,9 +220,9 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   ///
   /// @param path its `POOL/NAME`
   /// @param isUnique whether no other pool of the host has a volume with the old name
-  /// @throws StorageSystemException if a file cannot be edited safely
+  /// @throws StorageException if a file cannot be edited safely
   public List<ConfigSourceFile> renameVolume(
-      String host, String path, String newName, boolean isUnique) throws StorageSystemException {
+      String host, String path, String newName, boolean isUnique) throws StorageException {
     int slash = path.lastIndexOf('/');
     var rename =
         new VolumeRenameEditor(
@@ -241,12 +239,11 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     return edited;
   }
 
-  private List<Object> backups(PolicyChange requested, List<?> present)
-      throws StorageSystemException {
+  private List<Object> backups(PolicyChange requested, List<?> present) throws StorageException {
     var all = new ArrayList<Object>(present);
     for (var name : requested.stoppedBackups()) {
       if (!all.removeIf(item -> item instanceof Map<?, ?> keys && name.equals(keys.get("name")))) {
-        throw new StorageSystemException.NotFound(
+        throw new StorageException.NotFound(
             "the policy does not back up to '%s'; check the name"
                 .formatted(ConfigErrorText.sanitize(name)));
       }
@@ -257,7 +254,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
         continue;
       }
       if (configuration.repositories().stream().noneMatch(named -> named.name().equals(name))) {
-        throw new StorageSystemException.NotFound(
+        throw new StorageException.NotFound(
             "no repository is named '%s'".formatted(ConfigErrorText.sanitize(name)),
             RemedyAction.ADD_REPOSITORY
                 .of()
@@ -267,7 +264,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     }
     if (!requested.backupRetention().isEmpty()) {
       if (all.isEmpty()) {
-        throw new StorageSystemException.InvalidArgument(
+        throw new StorageException.InvalidArgument(
             "these retention rules are for backups, and the policy makes none; specify a repository, or set the number of snapshots to keep instead");
       }
       all.replaceAll(item ->

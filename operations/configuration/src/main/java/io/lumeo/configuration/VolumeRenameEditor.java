@@ -1,8 +1,8 @@
 package io.lumeo.configuration;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.syntax.YamlEditor;
-import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 /// selector that may also mean a namesake elsewhere stays, and gets a sibling.
 record VolumeRenameEditor(
     String host, String pool, String name, String newName, boolean isOnlyHost, boolean isOnlyPool) {
-  YamlEditor edit(YamlEditor file) throws StorageSystemException {
+  YamlEditor edit(YamlEditor file) throws StorageException {
     var data = file.copy(List.of());
     return data.isPresent() ? edit(file, List.of(), data.get()) : file;
   }
 
   private YamlEditor edit(YamlEditor file, List<Object> path, Object value)
-      throws StorageSystemException {
+      throws StorageException {
     var edited = file;
     if (value instanceof Map<?, ?> keys && !keys.containsKey("migration")) {
       for (var entry : keys.entrySet()) {
@@ -42,7 +42,7 @@ record VolumeRenameEditor(
   }
 
   private YamlEditor editSelector(YamlEditor file, List<Object> list, int index, Map<?, ?> selector)
-      throws StorageSystemException {
+      throws StorageException {
     if (!name.equals(selector.get("name"))
         || !matches(selector.get("host"), host)
         || !matches(selector.get("pool"), pool)) {
@@ -57,7 +57,7 @@ record VolumeRenameEditor(
   }
 
   private YamlEditor editRule(YamlEditor file, List<Object> path, Map<?, ?> rule)
-      throws StorageSystemException {
+      throws StorageException {
     boolean isExact =
         (pool + "/" + name).equals(rule.get("volume"))
             || (isOnlyPool && name.equals(rule.get("volume")));

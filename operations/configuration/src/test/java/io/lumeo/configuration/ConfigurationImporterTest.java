@@ -2,9 +2,9 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
-import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +88,7 @@ class ConfigurationImporterTest {
   }
 
   private static ConfigurationImporter.ImportResult importInto(List<ConfigSourceFile> files)
-      throws StorageSystemException {
+      throws StorageException {
     var importer = new ConfigurationImporter(LOST, "db1");
     importer.moveSystem(parse(files).hosts().getFirst(), "pool");
     importer.moveState(Path.of("/pool/state"));

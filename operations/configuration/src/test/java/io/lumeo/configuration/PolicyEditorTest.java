@@ -3,10 +3,10 @@ package io.lumeo.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void aPolicyWrittenByHandIsChangedInPlaceAndKeepsItsComments() throws StorageSystemException {
+  void aPolicyWrittenByHandIsChangedInPlaceAndKeepsItsComments() throws StorageException {
     var changed = editor(editor(BY_HAND).change("homes", change("@hourly", 24)));
     var paused = editor(changed.change("mail", PolicyChange.pause(true)));
 
@@ -74,7 +74,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void removingLeavesTheOtherPoliciesAndTheCommentsAround() throws StorageSystemException {
+  void removingLeavesTheOtherPoliciesAndTheCommentsAround() throws StorageException {
     var one = editor(editor(BY_HAND).remove("homes"));
     assertThat(one.configuration().policyIds()).containsExactly("mail");
     var none = editor(one.remove("mail"));
@@ -84,7 +84,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void everyPolicyOfTheExampleCanBeChangedAndRemoved() throws StorageSystemException, IOException {
+  void everyPolicyOfTheExampleCanBeChangedAndRemoved() throws IOException {
     var example = editor(SampleConfig.example());
     for (var policy : example.configuration().policies()) {
       var changed = editor(example.change(policy.id(), change("@weekly", 1))).configuration();
@@ -96,7 +96,7 @@ class PolicyEditorTest {
   }
 
   @Test
-  void newPoliciesHaveAFileOfTheirOwnThatGoesWithTheLast() throws StorageSystemException {
+  void newPoliciesHaveAFileOfTheirOwnThatGoesWithTheLast() throws StorageException {
     var editor = editor(BY_HAND);
     for (var wanted : List.of(change("@hourly", 24), change("@daily", 7))) {
       editor = editor(editor.add(editor.generateId(wanted, Set.of()), wanted, Set.of()));
@@ -118,7 +118,7 @@ class PolicyEditorTest {
             """);
     for (var id : List.of("a", "b")) {
       assertThatThrownBy(() -> editor.change(id, change("@daily", 5)))
-          .isInstanceOf(StorageSystemException.Refused.class);
+          .isInstanceOf(StorageException.Refused.class);
     }
   }
 }

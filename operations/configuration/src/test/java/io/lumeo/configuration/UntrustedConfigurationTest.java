@@ -2,9 +2,9 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.YamlEditor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -134,7 +134,7 @@ class UntrustedConfigurationTest {
         .matches("[ -~]+");
   }
 
-  private static List<ConfigSourceFile> imported(String text) throws StorageSystemException {
+  private static List<ConfigSourceFile> imported(String text) throws StorageException {
     return new ConfigurationImporter(List.of(text), "lost").importInto(EMPTY).sources();
   }
 

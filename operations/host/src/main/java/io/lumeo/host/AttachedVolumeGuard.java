@@ -1,11 +1,11 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -18,8 +18,8 @@ import java.util.Optional;
 /// no holders, and only this host knows the mount points.
 record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lookup attachments) {
 
-  /// @throws StorageSystemException.Busy if the change would break an attachment
-  void check(Change change) throws StorageSystemException {
+  /// @throws StorageException.Busy if the change would break an attachment
+  void check(Change change) throws StorageException {
     var broken =
         switch (change) {
           case Change.SetPoolOptions c when Boolean.TRUE.equals(c.readOnly()) ->
@@ -32,15 +32,15 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
         };
     if (!broken.isEmpty()) {
       var status = broken.iterator().next();
-      throw new StorageSystemException.Busy(status.description(), status.releaseRemedy());
+      throw new StorageException.Busy(status.description(), status.releaseRemedy());
     }
   }
 
   /// Checks what a valid plan does to a volume that is not attached.
   ///
   /// @return the plan, with a warning if it breaks a mount at boot
-  /// @throws StorageSystemException.Refused if it cuts off the end of a file system
-  Plan checkContent(Plan plan) throws StorageSystemException {
+  /// @throws StorageException.Refused if it cuts off the end of a file system
+  Plan checkContent(Plan plan) throws StorageException {
 
     return switch (plan.change()) {
       case Change.ShrinkVolume shrink when !plan.isEmpty() -> {
@@ -58,7 +58,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
   }
 
   /// A rollback brings back the snapshot's LUKS header, and so its keys.
-  private Optional<String> keyWarning(Change.RollBack change) throws StorageSystemException {
+  private Optional<String> keyWarning(Change.RollBack change) throws StorageException {
     var inventory = driver.basicInventory();
     var volume = inventory.volume(change.volume()).orElse(null);
     var snapshot = inventory.volume(change.snapshot()).orElse(null);
@@ -72,19 +72,19 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
           .map(keys ->
               "'%s' then needs %s; change its key again afterwards, or mounting it fails, also at boot"
                   .formatted(volume.name(), keys.describe(SnapshotCopier.takenAt(snapshot))));
-    } catch (StorageSystemException unreadable) {
+    } catch (StorageException unreadable) {
       return Optional.of(
           "cannot tell whether the current key opens the snapshot: " + unreadable.getMessage());
     }
   }
 
-  private void requireFileSystemFits(Change.ShrinkVolume change) throws StorageSystemException {
+  private void requireFileSystemFits(Change.ShrinkVolume change) throws StorageException {
     if (driver
         .basicInventory()
         .volume(change.volume())
         .filter(it -> VolumeTags.isEncrypted(it.tags()))
         .isPresent()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot shrink an encrypted volume, because the size of its content is hidden; copy its files to a smaller volume");
     }
     if (change.sizeBytes() < FileSystemSuperblock.BYTES) {
@@ -98,11 +98,11 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
           new FileSystemSuperblock(start.read(0, FileSystemSuperblock.BYTES).slice())
               .sizeBytes()
               .orElse(0);
-    } catch (StorageSystemException.Unsupported _) {
+    } catch (StorageException.Unsupported _) {
       return; // the plan warns that data is lost
     }
     if (neededBytes > change.sizeBytes()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot shrink the volume to %s: its file system has %s"
               .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(neededBytes)),
           RemedyAction.ATTACH_VOLUME
@@ -113,8 +113,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
   }
 
   /// A message names the device by its number, which only the details have.
-  private List<AttachmentStatus> deletedBy(Change.SendPoolMessage message)
-      throws StorageSystemException {
+  private List<AttachmentStatus> deletedBy(Change.SendPoolMessage message) throws StorageException {
     for (var status : all()) {
       if (driver.details(status.attachment().volumeUuid()).get("id") instanceof Number id
           && message.deletes(id.longValue())) {
@@ -124,7 +123,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
     return List.of();
   }
 
-  private Collection<AttachmentStatus> all() throws StorageSystemException {
+  private Collection<AttachmentStatus> all() throws StorageException {
     var inventory = driver.basicInventory();
     return attachments.find(uuid -> inventory.volume(uuid).isPresent());
   }

@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Problem;
@@ -7,9 +8,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -70,23 +69,23 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return withAttachments(system.inventory());
   }
 
   @Override
-  public Inventory basicInventory() throws StorageSystemException {
+  public Inventory basicInventory() throws StorageException {
     return withAttachments(system.basicInventory());
   }
 
   @Override
-  public Inventory lastInventory() throws StorageSystemException {
+  public Inventory lastInventory() throws StorageException {
     return withAttachments(system.lastInventory());
   }
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     var result = system.diagnose(advisors);
     var inventory = withAttachments(result.inventory());
     var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
@@ -97,7 +96,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
               .filter(problem -> !isShownBy(inventory, problem))
               .forEach(problems::add);
     } catch (IOException e) {
-      throw IoExceptionMapper.map("check the attached volumes", e);
+      throw StorageException.withContext("check the attached volumes", e);
     }
     return new HealthCheckResult(inventory, problems, result.exemptions());
   }
@@ -114,14 +113,14 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   @Override
-  public boolean isInUse(String volume) throws StorageSystemException {
+  public boolean isInUse(String volume) throws StorageException {
     return proxied(volume).isPresent() || system.isInUse(volume);
   }
 
   /// Adds the kernel's counters for attached volumes whose system counts no I/O. Those of a volume
   /// that is its own device are read by the agent, on any host.
   @Override
-  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+  public IoSample ioCounters(Inventory seen) throws StorageException {
     var own = system.ioCounters(seen);
     var counted = own.sources().stream().map(IoSource::uuid).collect(Collectors.toSet());
     var sources = new ArrayList<IoSource>();
@@ -139,12 +138,12 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
             .ifPresent(io -> sources.add(IoSource.ofVolume(status.attachment().volumeUuid(), io)));
       }
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read the I/O counters of attached volumes", e);
+      throw StorageException.withContext("read the I/O counters of attached volumes", e);
     }
     return own.plus(IoSample.of(sources));
   }
 
-  private Inventory withAttachments(Inventory inventory) throws StorageSystemException {
+  private Inventory withAttachments(Inventory inventory) throws StorageException {
     var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
     var attached = attached(it -> uuids.contains(it.volumeUuid()));
     var open = new HashMap<String, Volume>();
@@ -201,17 +200,17 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   // --- changes
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     return guardedPlan(change, system::plan);
   }
 
   @Override
-  public Plan planFromCachedState(Change change) throws StorageSystemException {
+  public Plan planFromCachedState(Change change) throws StorageException {
     return guardedPlan(change, system::planFromCachedState);
   }
 
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     var executor = fileSystemExecutor(change);
     return executor.isPresent() && change instanceof Change.ExtendVolume extend
         ? executor.get().planExtension(extend, system::preview)
@@ -219,7 +218,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   private Plan guardedPlan(Change change, FileSystemChangeExecutor.Planner driver)
-      throws StorageSystemException {
+      throws StorageException {
     guard().check(change);
     var executor = fileSystemExecutor(change);
     var plan =
@@ -234,7 +233,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     guard().check(plan.change()); // the confirmation may have taken a while
     var executor = fileSystemExecutor(plan.change());
     return executor.isPresent()
@@ -243,8 +242,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
     guard().check(plan.plan().change());
     return system.resume(plan, progress);
   }
@@ -259,7 +257,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
 
   /// Empty unless the change concerns the device or the mounted file system of an attachment.
   private Optional<FileSystemChangeExecutor> fileSystemExecutor(Change change)
-      throws StorageSystemException {
+      throws StorageException {
     Optional<AttachmentStatus> status =
         switch (change) {
           case Change.ExtendVolume _ -> proxied(change.subject());
@@ -274,21 +272,20 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   @FunctionalInterface
   interface Lookup {
     /// Returns the attachments of the selected UUIDs, in the order of their UUIDs.
-    Collection<AttachmentStatus> find(Predicate<String> uuids) throws StorageSystemException;
+    Collection<AttachmentStatus> find(Predicate<String> uuids) throws StorageException;
   }
 
-  private Optional<AttachmentStatus> proxied(String uuid) throws StorageSystemException {
+  private Optional<AttachmentStatus> proxied(String uuid) throws StorageException {
     return proxied(uuid::equals).stream().findFirst();
   }
 
   /// A logical volume is a device of the kernel, so LVM protects, freezes and grows it itself.
-  private Collection<AttachmentStatus> proxied(Predicate<String> uuids)
-      throws StorageSystemException {
+  private Collection<AttachmentStatus> proxied(Predicate<String> uuids) throws StorageException {
     return attached(it -> uuids.test(it.volumeUuid()) && !it.isOwnDevice()).values();
   }
 
   private Map<String, AttachmentStatus> attached(Predicate<Attachment> selected)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       var byId = new TreeMap<String, AttachmentStatus>();
       attachments
@@ -296,7 +293,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
           .forEach(status -> byId.put(status.attachment().volumeUuid(), status));
       return byId;
     } catch (IOException e) {
-      throw IoExceptionMapper.map("determine which volumes are mounted", e);
+      throw StorageException.withContext("determine which volumes are mounted", e);
     }
   }
 

@@ -72,7 +72,7 @@ public final class AttachmentEncryption {
     unlock(keyFile -> {
       try {
         addPlaintextNode(node, keyFile);
-      } catch (StorageException.Failed rejected) {
+      } catch (StorageException.Unavailable rejected) {
         throw new StorageException.Denied(
             String.valueOf(rejected.getMessage()).replaceFirst("^[^:]*: ", ""));
       }

@@ -327,7 +327,7 @@ final class AttachmentSupervisor implements Closeable {
       var retries = new RetryWindow(FREEZE_TIMEOUT, Duration.ofMillis(100));
       while (server.request(attachment, Operation.FROZEN).wantsFreeze()) {
         if (!retries.awaitNextAttempt()) {
-          throw new StorageException.Failed(
+          throw new StorageException.Unavailable(
               "the snapshot for which it was frozen has not completed");
         }
       }

@@ -373,7 +373,7 @@ public final class DeviceAttacher {
       stack(attachment).grow(volumeBytes, sizeBytes);
     }
     if (disk.sizeBytes() < sizeBytes) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "%s still has %d bytes instead of %d; try again, or unmount and mount the volume"
               .formatted(device, disk.sizeBytes(), sizeBytes));
     }
@@ -479,7 +479,7 @@ public final class DeviceAttacher {
           "the server may still list {0} as attached here: {1}",
           attachment.displayName(),
           e.getMessage());
-      if (attachment.isRemote() && e instanceof StorageException.Failed) {
+      if (attachment.isRemote() && e instanceof StorageException.Unavailable) {
         var draft =
             Files.write(
                 Files.createDirectories(directory).resolve("record"),
@@ -575,7 +575,7 @@ public final class DeviceAttacher {
   private Path create(Path directory, Attachment attachment) throws IOException {
     var source = attachment.source();
     if (source.isDevice() && !Files.exists(Path.of(source.address()))) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "%s does not exist; check that udev is running, or run 'vgmknodes'"
               .formatted(source.address()));
     }

@@ -1,13 +1,12 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -28,11 +27,11 @@ record FileSystemChangeExecutor(
   /// One of the driver's methods for planning.
   @FunctionalInterface
   interface Planner {
-    Plan plan(Change change) throws StorageSystemException;
+    Plan plan(Change change) throws StorageException;
   }
 
   /// Plans an extension, a trim, or the growth of the file system.
-  Plan plan(Change change, Planner planner, Supplier<PlanId> ids) throws StorageSystemException {
+  Plan plan(Change change, Planner planner, Supplier<PlanId> ids) throws StorageException {
     if (change instanceof Change.ExtendVolume extend) {
       var plan = planExtension(extend, planner);
       // An earlier attempt may have extended only the volume.
@@ -64,7 +63,7 @@ record FileSystemChangeExecutor(
     var verb = trims ? "trim" : "grow";
     require(verb, trims ? writeObstacle() : growthObstacle());
     if (trims && pool.options() != null && "ignore".equals(pool.options().discards())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
               .formatted(pool.name()));
     }
@@ -88,7 +87,7 @@ record FileSystemChangeExecutor(
         List.of());
   }
 
-  Plan planExtension(Change.ExtendVolume change, Planner planner) throws StorageSystemException {
+  Plan planExtension(Change.ExtendVolume change, Planner planner) throws StorageException {
     if (change.fileSystem() == Change.FileSystemResize.GROW) {
       require("grow", growthObstacle());
     }
@@ -109,7 +108,7 @@ record FileSystemChangeExecutor(
         .orElse(plan);
   }
 
-  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     if (plan.change() instanceof Change.ExtendVolume extend) {
       return extend(plan, extend, progress);
     }
@@ -127,7 +126,7 @@ record FileSystemChangeExecutor(
             status.attachment().id(), volume(driver.basicInventory()).sizeBytes(), true);
       }
     } catch (IOException e) {
-      throw IoExceptionMapper.map(title, e);
+      throw StorageException.withContext(title, e);
     }
     progress.report("done", 1, 1);
     return new PlanOutcome(
@@ -135,7 +134,7 @@ record FileSystemChangeExecutor(
   }
 
   private PlanOutcome extend(Plan plan, Change.ExtendVolume change, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var outcome = driver.apply(plan.withChange(volumeOnly(change)), progress);
     if (deviceObstacle().isPresent()) {
       return outcome;
@@ -144,7 +143,7 @@ record FileSystemChangeExecutor(
     try {
       controller.grow(status.attachment().id(), change.sizeBytes(), grows);
     } catch (IOException e) {
-      throw new StorageSystemException.PartiallyApplied(
+      throw new StorageException.PartiallyApplied(
           "'%s' now has %s, but its device or file system did not grow: %s; resize it to that size again"
               .formatted(
                   status.attachment().displayName(),
@@ -159,14 +158,14 @@ record FileSystemChangeExecutor(
     return change.fileSystem() != Change.FileSystemResize.LEAVE && growthObstacle().isEmpty();
   }
 
-  private void require(String verb, Optional<String> obstacle) throws StorageSystemException {
+  private void require(String verb, Optional<String> obstacle) throws StorageException {
     if (obstacle.isPresent()) {
       var message =
           "cannot %s the file system of '%s': %s"
               .formatted(verb, status.attachment().displayName(), obstacle.get());
       throw status.controllable()
-          ? new StorageSystemException.Refused(message)
-          : new StorageSystemException.Denied(message);
+          ? new StorageException.Refused(message)
+          : new StorageException.Denied(message);
     }
   }
 
@@ -195,11 +194,11 @@ record FileSystemChangeExecutor(
     return "the file system at %s fills the volume".formatted(status.mountPoints().getFirst());
   }
 
-  private Volume volume(Inventory inventory) throws StorageSystemException {
+  private Volume volume(Inventory inventory) throws StorageException {
     return inventory
         .volume(uuid())
-        .orElseThrow(() ->
-            new StorageSystemException.NotFound("volume %s does not exist".formatted(uuid())));
+        .orElseThrow(
+            () -> new StorageException.NotFound("volume %s does not exist".formatted(uuid())));
   }
 
   private String uuid() {

@@ -57,7 +57,7 @@ public record GatewayDirectory(Path directory) {
   public Path socket() throws StorageException {
     var socket = directory.resolve(StorageDirectories.NBD_SOCKET).toAbsolutePath().normalize();
     if (!Files.exists(socket)) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           ("no gateway is listening on %s; start one and specify its 'data_dir' with --dir"
                   + " or as the SYSTEM of the address")
               .formatted(socket));

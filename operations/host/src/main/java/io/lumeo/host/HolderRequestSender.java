@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
@@ -7,7 +8,6 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ChangeAuditContext;
@@ -39,8 +39,8 @@ public record HolderRequestSender(
 
   /// Makes or withdraws a request. The holder may be answering at the same time.
   ///
-  /// @throws StorageSystemException if the record cannot be changed
-  public void send(Change.HolderAction action) throws StorageSystemException {
+  /// @throws StorageException if the record cannot be changed
+  public void send(Change.HolderAction action) throws StorageException {
     var audit =
         new ChangeAuditContext(
             "volume." + action.name().toLowerCase(Locale.ROOT), "a snapshot, clone or resize");
@@ -51,7 +51,7 @@ public record HolderRequestSender(
             system.plan(new Change.UpdateHolders(volume, action, List.of(holder), requestId)),
             ProgressMonitor.none());
         return;
-      } catch (StorageSystemException.StalePlan | StorageSystemException.Busy e) {
+      } catch (StorageException.StalePlan | StorageException.Busy e) {
         if (attempt == MAX_ATTEMPTS) {
           throw e;
         }

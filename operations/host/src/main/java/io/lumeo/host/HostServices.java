@@ -19,7 +19,7 @@ interface HostServices {
 
   /// Sends a request about an attachment with a holder to its server.
   ///
-  /// @throws StorageException.Failed if repeating it may help
+  /// @throws StorageException.Unavailable if repeating it may help
   /// @throws StorageException.NotFound if its grant or its record is gone
   NbdControlRequest.ControlReply request(
       Attachment attachment, NbdControlRequest.Operation operation) throws IOException;

@@ -43,7 +43,7 @@ record LockFile(int descriptor) implements Closeable {
     if (result == -Errno.EAGAIN) {
       return Optional.empty();
     }
-    throw new StorageException.Failed(
+    throw new StorageException.Unavailable(
         "cannot lock %s: %s".formatted(file, Errno.describe(-result)));
   }
 

@@ -86,7 +86,7 @@ record NbdCredentialsReader(Path directory) {
           "the certificate of %s does not match that address (%s); use a name that it contains, or add this one on the server"
               .formatted(server, detail);
     } else {
-      return new StorageException.Failed(
+      return new StorageException.Unavailable(
           "the TLS handshake with %s failed (%s); check %s, or see the server's log"
               .formatted(server, detail, directory.resolve(CERTIFICATE)));
     }
@@ -103,7 +103,7 @@ record NbdCredentialsReader(Path directory) {
           "%s expired at %s; renew it on the server, or correct the clock"
               .formatted(file(CERTIFICATE), certificate.getNotAfter().toInstant()));
     } catch (CertificateNotYetValidException _) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "%s is not valid before %s; correct the clock"
               .formatted(file(CERTIFICATE), certificate.getNotBefore().toInstant()));
     }

@@ -4,8 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -257,7 +255,7 @@ public record PersistentMounts(FstabFile fstab) {
   }
 
   /// The warning for deleting a volume, if it is mounted at boot.
-  Optional<String> warningFor(String uuid) throws StorageSystemException {
+  Optional<String> warningFor(String uuid) throws StorageException {
     try {
       return of(uuid, Optional.empty())
           .map(entry ->
@@ -269,17 +267,17 @@ public record PersistentMounts(FstabFile fstab) {
     } catch (AccessDeniedException _) {
       return Optional.empty(); // only a hint is lost
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read " + fstab.file(), e);
+      throw StorageException.withContext("read " + fstab.file(), e);
     }
   }
 
   /// Checks that a volume may leave its system.
   ///
-  /// @throws StorageSystemException if it is mounted at boot
-  public static void requireNone(String uuid) throws StorageSystemException {
+  /// @throws StorageException if it is mounted at boot
+  public static void requireNone(String uuid) throws StorageException {
     var warning = SYSTEM.warningFor(uuid);
     if (warning.isPresent()) {
-      throw new StorageSystemException.Refused(warning.get());
+      throw new StorageException.Refused(warning.get());
     }
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.host;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,10 +16,10 @@ public record PoolReference(String description, boolean needsRoot, Update update
   public interface Update {
     /// Applies the update.
     ///
-    /// @throws StorageSystemException if a program fails
+    /// @throws StorageException if a program fails
     /// @throws IOException if a file cannot be written
     /// @throws InterruptedException if the thread is interrupted
-    void apply() throws StorageSystemException, IOException, InterruptedException;
+    void apply() throws IOException, InterruptedException;
   }
 
   /// The fstab lines and the attached volumes of a pool.

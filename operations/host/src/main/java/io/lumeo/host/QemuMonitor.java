@@ -56,7 +56,7 @@ final class QemuMonitor implements Closeable {
     try {
       task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "QEMU does not answer on %s; try again".formatted(socket), e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -76,7 +76,7 @@ final class QemuMonitor implements Closeable {
         return result;
       }
       if (Json.at(reply, "error", "desc") instanceof String reason) {
-        throw new StorageException.Failed("QEMU rejected %s: %s".formatted(command, reason));
+        throw new StorageException.Unavailable("QEMU rejected %s: %s".formatted(command, reason));
       }
     }
     throw new EOFException("QEMU exited during " + command);
@@ -90,7 +90,7 @@ final class QemuMonitor implements Closeable {
         return size.longValue();
       }
     }
-    throw new StorageException.Failed("QEMU has no block node " + node);
+    throw new StorageException.Unavailable("QEMU has no block node " + node);
   }
 
   /// Formats an image with `blockdev-create`, and waits for that job.
@@ -102,7 +102,7 @@ final class QemuMonitor implements Closeable {
     } while (!"concluded".equals(Json.at(job, "status")));
     execute("job-dismiss", Map.of("id", "create"));
     if (Json.at(job, "error") instanceof String reason) {
-      throw new StorageException.Failed("QEMU cannot create an image: " + reason);
+      throw new StorageException.Unavailable("QEMU cannot create an image: " + reason);
     }
   }
 

@@ -208,7 +208,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
       try {
         QemuMonitor.probe(monitor(), MONITOR_TIMEOUT);
         return;
-      } catch (StorageException.Failed e) {
+      } catch (StorageException.Unavailable e) {
         kill();
         if (attempt == MAX_LAUNCHES) {
           throw e;
@@ -240,7 +240,8 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
     if (result.exitCode() != 0) {
       // QEMU repeats the failing option before the reason.
       var reason = result.output().replaceAll("(?m)^.*\\}: ", "").replace('\n', ' ');
-      throw new StorageException.Failed("cannot attach %s: %s".formatted(source.address(), reason));
+      throw new StorageException.Unavailable(
+          "cannot attach %s: %s".formatted(source.address(), reason));
     }
   }
 

@@ -1,12 +1,12 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import java.time.Duration;
@@ -33,7 +33,7 @@ final class RemoteFreeze implements AutoCloseable {
   }
 
   /// Asks the hosts, and waits until all have answered or the time is up.
-  void start(List<Volume> volumes) throws StorageSystemException {
+  void start(List<Volume> volumes) throws StorageException {
     volumes.forEach(volume ->
         HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.ATTACHMENT)
             .ifPresent(requests::add));
@@ -52,7 +52,7 @@ final class RemoteFreeze implements AutoCloseable {
     }
     try {
       step(Change.HolderAction.THAW, RequestState.THAW, RequestState.THAWED, "confirm the freeze");
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       requests.forEach(it -> failures.accept(it.volume(), String.valueOf(e.getMessage())));
     }
     sendAll(Change.HolderAction.RESUME);
@@ -60,7 +60,7 @@ final class RemoteFreeze implements AutoCloseable {
 
   private void step(
       Change.HolderAction action, RequestState asked, RequestState answered, String verb)
-      throws StorageSystemException {
+      throws StorageException {
     sendAll(action);
     var last = awaitAll((request, inventory) -> !request.is(asked, inventory));
     for (var request : requests) {
@@ -78,7 +78,7 @@ final class RemoteFreeze implements AutoCloseable {
 
   /// Returns the last inventory, also after the timeout.
   private Inventory awaitAll(BiPredicate<HolderRequestSender, Inventory> condition)
-      throws StorageSystemException {
+      throws StorageException {
     var retries = new RetryWindow(timeout, Duration.ofMillis(200));
     while (true) {
       var inventory = system.basicInventory();
@@ -93,7 +93,7 @@ final class RemoteFreeze implements AutoCloseable {
     for (var request : requests) {
       try {
         request.send(action);
-      } catch (StorageSystemException e) {
+      } catch (StorageException e) {
         failures.accept(request.volume(), String.valueOf(e.getMessage()));
       }
     }

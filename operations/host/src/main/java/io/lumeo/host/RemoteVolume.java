@@ -28,7 +28,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /// A volume that another machine serves over NBD with TLS. Each call makes a new connection, and
-/// throws [StorageException.Failed] if repeating it may help.
+/// throws [StorageException.Unavailable] if repeating it may help.
 ///
 /// @param export its name, or its UUID once that is known
 /// @param credentials the absolute path of an [NbdCredentialsReader] directory
@@ -109,7 +109,7 @@ public record RemoteVolume(
             return GatewayDirectory.ExportState.of(client);
           }
         },
-        StorageException.Failed::new);
+        StorageException.Unavailable::new);
   }
 
   /// The ID of its [Attachment]. It is not the UUID, with which a server could name a volume of
@@ -138,7 +138,8 @@ public record RemoteVolume(
                               ? ""
                               : " (--take-over displaces a writer whose machine is down)"));
           case RELEASE -> StorageException.Denied::new;
-          case IDENTIFY, CHECK, FROZEN, THAWED, DECLINE, DISCONNECT -> StorageException.Failed::new;
+          case IDENTIFY, CHECK, FROZEN, THAWED, DECLINE, DISCONNECT ->
+              StorageException.Unavailable::new;
         });
   }
 
@@ -195,7 +196,7 @@ public record RemoteVolume(
   }
 
   private StorageException unreachable(String reason) {
-    return new StorageException.Failed(
+    return new StorageException.Unavailable(
         "cannot reach %s: %s; check the address, the server and the firewall"
             .formatted(server(), reason));
   }

@@ -95,7 +95,7 @@ public final class ShutdownUnmounter {
     var started =
         TOOLS.run(SYSTEMD, List.of("systemctl", "start", "--job-mode=ignore-dependencies", unit));
     if (started.exitCode() != 0) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "cannot register '%s' for unmounting at shutdown: %s; %s"
               .formatted(attachment.displayName(), created.reason(), started.reason()));
     }

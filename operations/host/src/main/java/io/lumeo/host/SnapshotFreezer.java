@@ -1,10 +1,10 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -40,7 +40,7 @@ record SnapshotFreezer(
 
   /// Marks the snapshots of volumes whose client is not an attachment, such as a virtual machine.
   Plan markUnfreezable(Plan plan, FileSystemChangeExecutor.Planner planner)
-      throws StorageSystemException {
+      throws StorageException {
     var snapshots = new ArrayList<Change.CreateSnapshot>();
     var warnings = new ArrayList<String>();
     for (var snapshot : snapshotsOf(plan.change())) {
@@ -69,7 +69,7 @@ record SnapshotFreezer(
   }
 
   /// Applies any plan, and freezes the volumes that it snapshots or clones.
-  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     boolean isClone = plan.change() instanceof Change.CreateClone;
     var origins =
         isClone
@@ -114,7 +114,7 @@ record SnapshotFreezer(
       ProgressMonitor progress,
       Collection<AttachmentStatus> local,
       Map<String, String> failures)
-      throws StorageSystemException {
+      throws StorageException {
     var frozen = new LinkedHashMap<String, Closeable>();
     try {
       for (var status : local) {
@@ -169,7 +169,7 @@ record SnapshotFreezer(
         }
       }
       return outcome;
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       return outcome.withWarning("it could not be tagged as such: " + e.getMessage());
     }
   }

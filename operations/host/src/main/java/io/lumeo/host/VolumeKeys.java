@@ -1,9 +1,9 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.filesystem.LuksKeyRegistry;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -25,9 +25,9 @@ public record VolumeKeys(LuksHeader header, Set<ByteBuffer> salts) {
   /// Reads the key identities of a volume or snapshot; empty if its clients do not encrypt it, or
   /// it has no key yet.
   ///
-  /// @throws StorageSystemException if it cannot be read
+  /// @throws StorageException if it cannot be read
   public static Optional<VolumeKeys> of(StorageSystem system, Volume volume)
-      throws StorageSystemException {
+      throws StorageException {
     if (!VolumeTags.isEncrypted(volume.tags())) {
       return Optional.empty();
     }

@@ -189,7 +189,7 @@ public record VolumeSource(
     } catch (StorageException | InterruptedIOException e) {
       throw e;
     } catch (IOException e) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "cannot reach %s: %s; check its server".formatted(address, e.getMessage()));
     }
   }

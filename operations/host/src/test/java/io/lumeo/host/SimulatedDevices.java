@@ -156,14 +156,14 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
       if (faultKills) {
         throw new Killed();
       }
-      throw new StorageException.Failed("injected");
+      throw new StorageException.Unavailable("injected");
     }
   }
 
   private void reachServer() throws IOException {
     step();
     if (!isReachable) {
-      throw new StorageException.Failed("unreachable");
+      throw new StorageException.Unavailable("unreachable");
     }
   }
 
@@ -285,7 +285,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     }
     assertThat(device(path)).isSameAs(devices.get(directoryOf(name)));
     if (device(path).isAborted) {
-      throw new StorageException.Failed("not configured");
+      throw new StorageException.Unavailable("not configured");
     }
     device(path).isConnected = device(path).isDirect || proxies.contains(directoryOf(name));
   }

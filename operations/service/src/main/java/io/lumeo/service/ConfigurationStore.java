@@ -6,7 +6,6 @@ import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,9 +38,9 @@ public interface ConfigurationStore {
 
   /// Checks that [#replace] could write these files.
   ///
-  /// @throws StorageSystemException if a file cannot be replaced
+  /// @throws StorageException if a file cannot be replaced
   /// @throws IOException if the files are inaccessible
-  void checkWritable(List<ConfigSourceFile> sources) throws StorageSystemException, IOException;
+  void checkWritable(List<ConfigSourceFile> sources) throws IOException;
 
   /// Writes and activates other files. Nothing is written if they have errors.
   ///

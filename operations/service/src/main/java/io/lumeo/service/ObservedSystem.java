@@ -6,13 +6,13 @@ import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.iostat.IoStatReport;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -54,24 +54,23 @@ public interface ObservedSystem {
 
   /// Runs a query on a recent inventory, which may lack usage and mounts.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
-      throws StorageSystemException, IOException;
+  <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query) throws IOException;
 
   /// The full inventory.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  default Inventory inventory() throws StorageSystemException, IOException {
+  default Inventory inventory() throws IOException {
     return reader().inventory();
   }
 
   /// An inventory that names the volumes, from a server's last poll if there is one.
   ///
-  /// @throws StorageSystemException if the system cannot be read
+  /// @throws StorageException if the system cannot be read
   /// @throws IOException if a server has not polled the system yet
-  default Inventory lastInventory() throws StorageSystemException, IOException {
+  default Inventory lastInventory() throws IOException {
     return reader().lastInventory();
   }
 
@@ -84,26 +83,24 @@ public interface ObservedSystem {
 
   /// The system with the configuration that covers it.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  ConfiguredSystem configured() throws StorageSystemException, IOException;
+  ConfiguredSystem configured() throws IOException;
 
   /// The configuration, if it has been read already.
   Optional<Configuration> loadedConfiguration();
 
   /// The options that select this system from any working directory.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  List<String> commandOptions(StorageSystemSelector given)
-      throws StorageSystemException, IOException;
+  List<String> commandOptions(StorageSystemSelector given) throws IOException;
 
   /// How the commands of remedies reach it from any working directory.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  RemedyCommandTarget commandTarget(StorageSystemSelector given)
-      throws StorageSystemException, IOException;
+  RemedyCommandTarget commandTarget(StorageSystemSelector given) throws IOException;
 
   /// The cached exclusive space of a pool's volumes.
   ExclusiveSizeCache counts(String pool);

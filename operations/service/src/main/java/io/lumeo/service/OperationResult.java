@@ -2,7 +2,7 @@ package io.lumeo.service;
 
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.JobRunReport;
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.plan.Plan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ public record OperationResult(
     Status status,
     String message,
     List<List<String>> commands,
-    @Nullable StorageSystemException cause) {
+    @Nullable StorageException cause) {
   /// How an operation ended.
   public enum Status {
     DONE,

@@ -12,7 +12,6 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -55,38 +54,36 @@ public interface ServiceContext {
 
   /// Opens a system for changes, without contacting it.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  StorageSystemHandle open(String system) throws StorageSystemException, IOException;
+  StorageSystemHandle open(String system) throws IOException;
 
   /// Like [#open(String)], for a change that needs neither the configuration nor the state. If they
   /// are unusable, a served pool is still opened, because its server audits the change.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if they are unusable and the system has no server
-  default StorageSystemHandle openDespiteFaults(String system)
-      throws StorageSystemException, IOException {
+  default StorageSystemHandle openDespiteFaults(String system) throws IOException {
     return open(system);
   }
 
   /// Opens a host of a configuration, without contacting it.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  ManagedHost open(Configuration configuration, HostSettings host)
-      throws StorageSystemException, IOException;
+  ManagedHost open(Configuration configuration, HostSettings host) throws IOException;
 
   /// Runs a query on a system and a recent inventory of it.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException;
+  <T> T read(String system, SystemQuery<T> query) throws IOException;
 
   /// Reads a system that must be listed in a configuration, as policies require.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException;
+  VolumeNameResolver readConfigured(String system) throws IOException;
 
   /// The hosts that the request selects.
   ///
@@ -95,11 +92,11 @@ public interface ServiceContext {
 
   /// Collects rows from the inventory and the forecasts of each selected host.
   ///
-  /// @throws StorageSystemException if the only selected host is unreachable
+  /// @throws StorageException if the only selected host is unreachable
   /// @throws IOException if the configuration or the state database cannot be read
   <T> HostResults<T> collectFromHosts(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
-      throws StorageSystemException, IOException;
+      throws IOException;
 
   /// The configuration that covers a system.
   ///
@@ -108,16 +105,15 @@ public interface ServiceContext {
 
   /// The configuration that covers a system, if any does. The system need not exist.
   ///
-  /// @throws StorageSystemException if the system is invalid
+  /// @throws StorageException if the system is invalid
   /// @throws IOException if the configuration is unreadable or invalid
-  Optional<Configuration> findConfiguration(String system)
-      throws StorageSystemException, IOException;
+  Optional<Configuration> findConfiguration(String system) throws IOException;
 
   /// The state directory of a system, with or without a configuration. It need not exist.
   ///
-  /// @throws StorageSystemException if the system is invalid
+  /// @throws StorageException if the system is invalid
   /// @throws IOException if the configuration is unreadable or invalid
-  Path stateDirectory(String system) throws StorageSystemException, IOException;
+  Path stateDirectory(String system) throws IOException;
 
   /// Reads the secrets that a configuration names.
   SecretReader secrets();
@@ -125,10 +121,10 @@ public interface ServiceContext {
   /// Runs a query on the state database.
   ///
   /// @param component whose tables are needed, such as `runs`
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
   <T> T withState(Configuration configuration, String component, StateQuery<T> query)
-      throws StorageSystemException, IOException;
+      throws IOException;
 
   /// The change pipeline, which writes to the audit log of the configuration if there is one.
   ChangeService changes(Optional<Configuration> configuration);
@@ -227,10 +223,9 @@ public interface ServiceContext {
   interface SystemQuery<T> {
     /// Runs the query.
     ///
-    /// @throws StorageSystemException if the system reports an error
+    /// @throws StorageException if the system reports an error
     /// @throws IOException if local I/O fails
-    T run(StorageSystem system, VolumeNameResolver names)
-        throws StorageSystemException, IOException;
+    T run(StorageSystem system, VolumeNameResolver names) throws IOException;
   }
 
   /// A query of the state database, which is empty if no agent has written it yet.
@@ -238,9 +233,9 @@ public interface ServiceContext {
   interface StateQuery<T> {
     /// Runs the query.
     ///
-    /// @throws StorageSystemException if the state query fails
+    /// @throws StorageException if the state query fails
     /// @throws IOException if the configuration or the state database cannot be read
-    T run(Optional<StateDatabase> database) throws StorageSystemException, IOException;
+    T run(Optional<StateDatabase> database) throws IOException;
   }
 
   /// A change of the state database.

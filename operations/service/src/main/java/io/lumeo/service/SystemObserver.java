@@ -1,10 +1,10 @@
 package io.lumeo.service;
 
 import io.lumeo.alerts.AlertDetails;
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.Problem;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,30 +19,30 @@ public interface SystemObserver {
 
   /// Finds the SYSTEM of an address.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  ObservedSystem locate(String system) throws StorageSystemException, IOException;
+  ObservedSystem locate(String system) throws IOException;
 
   /// Like [#locate], but a server takes the inventory from its last poll even if a fresh one is
   /// cheap, because that would wait for a change that hangs.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  default ObservedSystem locateAsPolled(String system) throws StorageSystemException, IOException {
+  default ObservedSystem locateAsPolled(String system) throws IOException {
     return locate(system);
   }
 
   /// All known systems.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  List<? extends ObservedSystem> all() throws StorageSystemException, IOException;
+  List<? extends ObservedSystem> all() throws IOException;
 
   /// All known systems, and those that a health check covers unless one is named.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  DefaultScope defaultScope() throws StorageSystemException, IOException;
+  DefaultScope defaultScope() throws IOException;
 
   /// The problems of this host's attached volumes, which are found even if their systems do not
   /// answer. A server reports them with each system instead.
@@ -63,18 +63,17 @@ public interface SystemObserver {
 
   /// The firing, pending and recently resolved alerts of one system, or of all.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  List<AlertDetails> alerts(@Nullable String system) throws StorageSystemException, IOException;
+  List<AlertDetails> alerts(@Nullable String system) throws IOException;
 
   /// The forecasts of one system, or of all.
   ///
   /// @param opened receives the databases that the forecasts read, for the caller to close
-  /// @throws StorageSystemException if the only system cannot be read
+  /// @throws StorageException if the only system cannot be read
   /// @throws IOException if the configuration or the state database cannot be read
   HostResults<StorageSystemForecast> forecasts(
-      @Nullable String system, Consumer<StateDatabase> opened)
-      throws StorageSystemException, IOException;
+      @Nullable String system, Consumer<StateDatabase> opened) throws IOException;
 
   /// The known systems, and those among them that are checked by default.
   record DefaultScope(List<? extends ObservedSystem> all, List<? extends ObservedSystem> checked) {}

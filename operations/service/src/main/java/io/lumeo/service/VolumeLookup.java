@@ -1,7 +1,6 @@
 package io.lumeo.service;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.SnapshotSelector;
 import io.lumeo.storage.naming.StorageAddress;
@@ -53,8 +52,8 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
 
   /// Finds the volume or snapshot at the address.
   ///
-  /// @throws StorageSystemException.NotFound if the inventory has nothing of this name and kind
-  public Volume resolve(VolumeNameResolver names) throws StorageSystemException {
+  /// @throws StorageException.NotFound if the inventory has nothing of this name and kind
+  public Volume resolve(VolumeNameResolver names) throws StorageException {
     var path = address.path();
     return switch (kind) {
       case VOLUME -> names.volume(path);
@@ -67,13 +66,13 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
   /// Rejects changing a snapshot that was selected by time, unless a prompt will show which one it
   /// is. Snapshots are often named after dates, and a repeated script must not hit a different one.
   ///
-  /// @throws StorageSystemException if it was selected by time and there is no prompt
+  /// @throws StorageException if it was selected by time and there is no prompt
   public void requireExactNameOrPrompt(VolumeNameResolver names, Volume found, boolean prompts)
-      throws StorageSystemException {
+      throws StorageException {
     int at = address.path().lastIndexOf('@');
     var word = address.path().substring(at + 1);
     if (!prompts && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           ("snapshot %s does not exist, and this command needs an exact name rather than a"
                   + " time; did you mean %s?")
               .formatted(address.quoted(), names.address(found).quoted()));

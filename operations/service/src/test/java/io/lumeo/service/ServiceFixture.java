@@ -9,7 +9,6 @@ import io.lumeo.service.volume.VolumeService;
 import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.testing.InMemoryStorageSystem;
@@ -58,7 +57,7 @@ public abstract class ServiceFixture implements UserInteraction {
   }
 
   @BeforeEach
-  protected void configure() throws StorageSystemException, IOException {
+  protected void configure() throws IOException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
@@ -94,19 +93,19 @@ public abstract class ServiceFixture implements UserInteraction {
     return new StorageAddress("a", path);
   }
 
-  protected ChangeSetResult create(String name) throws StorageSystemException, IOException {
+  protected ChangeSetResult create(String name) throws IOException {
     return new VolumeService(context)
         .create(
             new VolumeSpec(
                 at("vg/thin"), name, 64 * MIB, List.of(), null, null, null, new TreeMap<>()));
   }
 
-  protected void snapshot(String name) throws StorageSystemException, IOException {
+  protected void snapshot(String name) throws IOException {
     new SnapshotService(context)
         .create("a", List.of(new SnapshotSpec("db", name, null, true, true, List.of())));
   }
 
-  protected VolumeNameResolver names(String system) throws StorageSystemException, IOException {
+  protected VolumeNameResolver names(String system) throws IOException {
     return context.read(system, (_, names) -> names);
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.tuning;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -24,12 +24,12 @@ final class DevicePathValidator {
   }
 
   /// The devices of a group.
-  static List<String> of(HostCommandRunner host, String group) throws StorageSystemException {
+  static List<String> of(HostCommandRunner host, String group) throws StorageException {
     var devices =
         ScratchResource.run(
             host, "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group);
     if (devices.isEmpty() || !devices.stream().allMatch(DevicePathValidator::isPath)) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           ("LVM on %s did not report the devices of volume group %s; restore any missing"
                   + " device first")
               .formatted(host.host(), group));

@@ -1,8 +1,8 @@
 package io.lumeo.tuning;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.List;
 
@@ -16,11 +16,11 @@ record FioRunner(HostCommandRunner host) {
   private static final String SEED = "--randseed=20";
 
   /// Checks that fio is installed.
-  void check() throws StorageSystemException {
+  void check() throws StorageException {
     try {
       host.expectSuccess(HostCommand.of("fio", "--version"));
-    } catch (StorageSystemException.CommandFailed missing) {
-      throw new StorageSystemException.Unsupported(
+    } catch (StorageException.CommandFailed missing) {
+      throw new StorageException.Unsupported(
           "fio is not available on %s; install fio first (%s)"
               .formatted(host.host(), missing.getMessage()));
     }
@@ -31,7 +31,7 @@ record FioRunner(HostCommandRunner host) {
   /// @param totalBytes how much is written or read, at most once each place
   BenchmarkMetrics run(
       FioWorkload workload, String device, FioRange range, long totalBytes, Duration timeLimit)
-      throws StorageSystemException {
+      throws StorageException {
     var command =
         HostCommand.of(arguments(workload, device, range, totalBytes, timeLimit))
             .withTimeout(timeLimit.plus(SLACK));
@@ -41,7 +41,7 @@ record FioRunner(HostCommandRunner host) {
     }
     return FioOutputParser.parse(result.stdout(), workload)
         .orElseThrow(() ->
-            new StorageSystemException.CommandFailed(
+            new StorageException.CommandFailed(
                 "fio on %s reported no result for %s on %s: %s"
                     .formatted(host.host(), workload.label(), device, result.errorLine())));
   }

@@ -1,8 +1,8 @@
 package io.lumeo.tuning;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.util.regex.Pattern;
 
 /// The exact data and metadata usage of a scratch pool, from the kernel.
@@ -12,11 +12,11 @@ record ScratchPoolUsage(long dataBytes, long metadataBytes) {
       Pattern.compile("thin-pool \\d+ (\\d{1,15})/\\d+ (\\d{1,15})/\\d+ ");
 
   static ScratchPoolUsage read(HostCommandRunner host, ScratchVolume pool, long chunkBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var command = HostCommand.of("dmsetup", "status", pool.poolDevice());
     var found = STATUS.matcher(host.expectSuccess(command));
     if (!found.find()) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "the kernel on %s did not report the usage of pool %s"
               .formatted(host.host(), pool.fullName()));
     }

@@ -1,9 +1,9 @@
 package io.lumeo.tuning;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmCommandBuilder;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -39,7 +39,7 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
   }
 
   /// Lists all tagged objects in removal order.
-  static List<ScratchResource> find(HostCommandRunner host) throws StorageSystemException {
+  static List<ScratchResource> find(HostCommandRunner host) throws StorageException {
     var found = new ArrayList<ScratchResource>();
     for (var line : report(host, "lvs", "lv_tags", "lv_uuid,lv_full_name,lv_layout,lv_role")) {
       found.add(new ScratchResource(kind(line[2], line[3]), line[0], line[1], List.of()));
@@ -59,8 +59,7 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
   }
 
   private static List<String[]> report(
-      HostCommandRunner host, String command, String tags, String fields)
-      throws StorageSystemException {
+      HostCommandRunner host, String command, String tags, String fields) throws StorageException {
     var columns = fields.split(",", -1).length;
     var select = tags + "={\"" + TAG + "\"}";
     return run(
@@ -82,7 +81,7 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
   }
 
   /// Removes it if it is unchanged: LVM selects by uuid and tag, and refuses open volumes.
-  void remove(HostCommandRunner host) throws StorageSystemException {
+  void remove(HostCommandRunner host) throws StorageException {
     switch (kind) {
       case POOL -> {
         requireEmptyPool(host);
@@ -100,16 +99,16 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
     }
   }
 
-  private void removeVolume(HostCommandRunner host) throws StorageSystemException {
+  private void removeVolume(HostCommandRunner host) throws StorageException {
     run(host, "lvremove", "-y", "--select", "lv_uuid=%s && lv_tags={\"%s\"}".formatted(uuid, TAG));
   }
 
   /// Removing a pool removes its content, so it must hold nothing foreign.
-  private void requireEmptyPool(HostCommandRunner host) throws StorageSystemException {
+  private void requireEmptyPool(HostCommandRunner host) throws StorageException {
     var inside =
         run(host, "lvs", "--noheadings", "-o", "lv_full_name", "--select", "pool_lv_uuid=" + uuid);
     if (!inside.isEmpty()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot remove scratch pool %s: it contains %s, which no benchmark created"
               .formatted(name, String.join(", ", inside)));
     }
@@ -117,7 +116,7 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
 
   /// Runs an LVM command, and returns the lines of its output that are not blank.
   static List<String> run(HostCommandRunner host, String command, String... arguments)
-      throws StorageSystemException {
+      throws StorageException {
     var output = host.expectSuccess(HostCommand.of(LvmCommandBuilder.of(command, arguments)));
     return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
   }

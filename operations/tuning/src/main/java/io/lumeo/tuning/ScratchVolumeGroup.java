@@ -2,14 +2,14 @@ package io.lumeo.tuning;
 
 import static io.lumeo.common.text.HumanFormat.approximateBytes;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.PartiallyApplied;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmCommandBuilder;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.PartiallyApplied;
-import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -60,7 +60,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
       BenchmarkScratchLocation location,
       long neededBytes,
       ConfirmationPrompt consent)
-      throws StorageSystemException {
+      throws StorageException {
     return switch (location) {
       case BenchmarkScratchLocation.ExistingGroup(var name) ->
           openExisting(host, name, neededBytes, consent);
@@ -73,7 +73,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
 
   private static ScratchVolumeGroup openExisting(
       HostCommandRunner host, String name, long neededBytes, ConfirmationPrompt consent)
-      throws StorageSystemException {
+      throws StorageException {
     if (!GROUP.matcher(name).matches()) {
       throw new Refused("invalid volume group name '%s'".formatted(name));
     }
@@ -81,7 +81,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
     var result = host.run(sizes);
     if (!result.succeeded()) {
       throw result.stderr().contains("\"%s\" not found".formatted(name))
-          ? new StorageSystemException.NotFound(
+          ? new StorageException.NotFound(
               "volume group %s does not exist on %s; list volume groups with `vgs`"
                   .formatted(name, host.host()))
           : host.toFailure(sizes, result);
@@ -89,7 +89,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
     var fields = result.stdout().strip().split("\t", -1);
     if (fields.length != 2
         || !Arrays.stream(fields).allMatch(word -> word.matches("[0-9]{1,18}"))) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "LVM did not report the size of volume group %s on %s".formatted(name, host.host()));
     }
     checkFreeSpace(name, Long.parseLong(fields[0]), Long.parseLong(fields[1]), neededBytes);
@@ -121,7 +121,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
       Optional<String> fast,
       long neededBytes,
       ConfirmationPrompt consent)
-      throws StorageSystemException {
+      throws StorageException {
     var all = new ArrayList<>(paths);
     fast.ifPresent(all::add);
     for (var device : all) {
@@ -139,14 +139,14 @@ final class ScratchVolumeGroup implements AutoCloseable {
     try {
       bench.checkDeviceCapacity(neededBytes);
       return bench;
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       try (bench) {
         throw failure;
       }
     }
   }
 
-  private void checkDeviceCapacity(long neededBytes) throws StorageSystemException {
+  private void checkDeviceCapacity(long neededBytes) throws StorageException {
     var free = host.expectSuccess(lvm("vgs", "--noheadings", "-o", "vg_free", group)).strip();
     long usable = free.matches("[0-9]{1,18}") ? Long.parseLong(free) : 0;
     if (neededBytes > usable) {
@@ -159,11 +159,10 @@ final class ScratchVolumeGroup implements AutoCloseable {
   }
 
   /// Checks that a device has no file system, partition table or LVM signature.
-  private static void checkEmpty(HostCommandRunner host, String device)
-      throws StorageSystemException {
+  private static void checkEmpty(HostCommandRunner host, String device) throws StorageException {
     DevicePathValidator.check(device);
     if (!host.run(HostCommand.of("test", "-b", device)).succeeded()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }
@@ -175,11 +174,9 @@ final class ScratchVolumeGroup implements AutoCloseable {
     }
   }
 
-  private static void confirm(ConfirmationPrompt consent, String label)
-      throws StorageSystemException {
+  private static void confirm(ConfirmationPrompt consent, String label) throws StorageException {
     if (!consent.confirm(label)) {
-      throw new StorageSystemException.Cancelled(
-          "not confirmed: " + label + "; nothing was changed");
+      throw new StorageException.Cancelled("not confirmed: " + label + "; nothing was changed");
     }
   }
 
@@ -195,12 +192,12 @@ final class ScratchVolumeGroup implements AutoCloseable {
     return fast.isPresent();
   }
 
-  ScratchVolume linear(long bytes) throws StorageSystemException {
+  ScratchVolume linear(long bytes) throws StorageException {
     return create("linear", List.of("--type", "linear", "-L", size(bytes)), devices);
   }
 
   /// Across all devices.
-  ScratchVolume striped(long bytes) throws StorageSystemException {
+  ScratchVolume striped(long bytes) throws StorageException {
     return create(
         "striped",
         List.of("--type", "striped", "-i", Integer.toString(devices.size()), "-L", size(bytes)),
@@ -208,14 +205,13 @@ final class ScratchVolumeGroup implements AutoCloseable {
   }
 
   /// A mirror on two devices. The initial sync is skipped, since only written data is read.
-  ScratchVolume mirrored(long bytes) throws StorageSystemException {
+  ScratchVolume mirrored(long bytes) throws StorageException {
     return create(
         "mirrored", List.of("--type", "raid1", "-m", "1", "--nosync", "-L", size(bytes)), devices);
   }
 
   /// @param metadataBytes at least 2 MiB
-  ScratchVolume pool(long bytes, long chunkBytes, long metadataBytes)
-      throws StorageSystemException {
+  ScratchVolume pool(long bytes, long chunkBytes, long metadataBytes) throws StorageException {
     var options = new ArrayList<>(List.of("--type", "thin-pool", "-L", size(bytes)));
     options.addAll(List.of("-c", size(chunkBytes), "--poolmetadatasize", size(metadataBytes)));
     return create("pool", options, devices);
@@ -223,7 +219,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
 
   /// Creates a thin pool with its metadata on the fast device.
   ScratchVolume poolWithFastMetadata(long bytes, long chunkBytes, long metadataBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var metadata =
         create(
             "meta",
@@ -239,21 +235,21 @@ final class ScratchVolumeGroup implements AutoCloseable {
     return data;
   }
 
-  ScratchVolume thin(ScratchVolume pool, long bytes) throws StorageSystemException {
+  ScratchVolume thin(ScratchVolume pool, long bytes) throws StorageException {
     return create(
         "thin", List.of("--type", "thin", "-V", size(bytes), "--thinpool", pool.name()), List.of());
   }
 
-  ScratchVolume thinSnapshot(ScratchVolume of) throws StorageSystemException {
+  ScratchVolume thinSnapshot(ScratchVolume of) throws StorageException {
     return snapshot("snap", List.of("-kn"), of);
   }
 
-  ScratchVolume classicSnapshot(ScratchVolume of, long storeBytes) throws StorageSystemException {
+  ScratchVolume classicSnapshot(ScratchVolume of, long storeBytes) throws StorageException {
     return snapshot("cow", List.of("-L", size(storeBytes)), of);
   }
 
   private ScratchVolume snapshot(String label, List<String> options, ScratchVolume of)
-      throws StorageSystemException {
+      throws StorageException {
     var snapshot = next(label);
     var all = new ArrayList<>(List.of("-y", "-s"));
     all.addAll(options);
@@ -262,7 +258,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
   }
 
   private ScratchVolume create(String label, List<String> arguments, List<String> targetDevices)
-      throws StorageSystemException {
+      throws StorageException {
     var scratch = next(label);
     var all = new ArrayList<>(List.of("-y", "-n", scratch.name(), "--addtag", ScratchResource.TAG));
     all.addAll(arguments);
@@ -272,7 +268,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
   }
 
   private ScratchVolume lvcreate(ScratchVolume scratch, List<String> arguments)
-      throws StorageSystemException {
+      throws StorageException {
     host.expectSuccess(HostCommand.of(LvmCommandBuilder.of("lvcreate", arguments)));
     created.add(scratch.fullName());
     return scratch;
@@ -295,25 +291,25 @@ final class ScratchVolumeGroup implements AutoCloseable {
   // --- removal
 
   /// Removes all scratch volumes but keeps the volume group.
-  void clear() throws StorageSystemException {
+  void clear() throws StorageException {
     removeAll(kind -> kind != ScratchResource.Kind.GROUP);
   }
 
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     try (var _ = DeferredInterrupt.begin()) {
       removeAll(_ -> true);
     }
   }
 
-  private void removeAll(Predicate<ScratchResource.Kind> wanted) throws StorageSystemException {
-    var failures = new ArrayList<StorageSystemException>();
+  private void removeAll(Predicate<ScratchResource.Kind> wanted) throws StorageException {
+    var failures = new ArrayList<StorageException>();
     for (var leftover : listOwned()) {
       if (wanted.test(leftover.kind())) {
         try {
           leftover.remove(host);
           created.remove(leftover.name());
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           failures.add(failure);
         }
       }
@@ -339,7 +335,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
 
   /// Our volumes as LVM lists them. A list that lacks one we created is an error, not proof that
   /// nothing is left.
-  private List<ScratchResource> listOwned() throws StorageSystemException {
+  private List<ScratchResource> listOwned() throws StorageException {
     var found =
         ScratchResource.find(host).stream()
             .filter(leftover ->
@@ -349,7 +345,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
     var missing = new LinkedHashSet<>(created);
     found.forEach(leftover -> missing.remove(leftover.name()));
     if (!missing.isEmpty()) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           ("LVM on %s does not list %s, which the benchmark created; check for volumes with"
                   + " the tag %s")
               .formatted(host.host(), String.join(", ", missing), ScratchResource.TAG));

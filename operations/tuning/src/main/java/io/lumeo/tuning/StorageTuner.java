@@ -1,11 +1,11 @@
 package io.lumeo.tuning;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -61,21 +61,21 @@ public final class StorageTuner {
 
   /// Lists the scratch volumes, pools and volume groups left by earlier benchmarks.
   ///
-  /// @throws StorageSystemException if an LVM command fails
-  public List<String> leftovers() throws StorageSystemException {
+  /// @throws StorageException if an LVM command fails
+  public List<String> leftovers() throws StorageException {
     return ScratchResource.find(host).stream().map(ScratchResource::name).toList();
   }
 
   /// Removes the leftovers.
   ///
-  /// @throws StorageSystemException if one is in use or an LVM command fails
-  public void removeLeftovers() throws StorageSystemException {
+  /// @throws StorageException if one is in use or an LVM command fails
+  public void removeLeftovers() throws StorageException {
     for (var leftover : ScratchResource.find(host)) {
       leftover.remove(host);
     }
   }
 
-  private void begin() throws StorageSystemException {
+  private void begin() throws StorageException {
     fio.check();
     var left = leftovers();
     if (left.isEmpty()) {
@@ -85,7 +85,7 @@ public final class StorageTuner {
         "remove the leftovers of an earlier benchmark on %s: %s"
             .formatted(host.host(), String.join(", ", left));
     if (!consent.confirm(action)) {
-      throw new StorageSystemException.Busy(
+      throw new StorageException.Busy(
           "an earlier benchmark left %s on %s, or is still running; remove the leftovers first"
               .formatted(String.join(", ", left), host.host()));
     }
@@ -117,12 +117,12 @@ public final class StorageTuner {
   /// Compares thin pools with different chunk sizes.
   ///
   /// @param chunkBytes the candidates: multiples of 64 KiB up to 1 GiB
-  /// @throws StorageSystemException.Refused if a device is not empty
-  /// @throws StorageSystemException.OutOfSpace if there is not enough free space
-  /// @throws StorageSystemException.Cancelled if the user declines or cancels
+  /// @throws StorageException.Refused if a device is not empty
+  /// @throws StorageException.OutOfSpace if there is not enough free space
+  /// @throws StorageException.Cancelled if the user declines or cancels
   public TuningReport chunkSize(
       BenchmarkScratchLocation location, List<Long> chunkBytes, BenchmarkLimits limits)
-      throws StorageSystemException {
+      throws StorageException {
     checkChunks(chunkBytes);
     begin();
     long poolBytes = 3 * limits.regionBytes() + SLACK_BYTES;
@@ -142,11 +142,11 @@ public final class StorageTuner {
     return end(benchmark, CHUNK_SIZE, ChunkSizeAdvisor::recommend);
   }
 
-  private static void checkChunks(List<Long> chunkBytes) throws StorageSystemException {
+  private static void checkChunks(List<Long> chunkBytes) throws StorageException {
     if (chunkBytes.size() < 2
         || !chunkBytes.stream()
             .allMatch(chunk -> chunk > 0 && chunk % (64 << 10) == 0 && chunk <= 1 << 30)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "specify at least two chunk sizes, in multiples of 64 KiB up to 1 GiB");
     }
   }
@@ -157,7 +157,7 @@ public final class StorageTuner {
       long chunk,
       long poolBytes,
       BenchmarkLimits limits)
-      throws StorageSystemException {
+      throws StorageException {
     var parameters = Map.of("chunk", TuningResultFormatter.chunk(chunk));
     var region = benchmark.region();
     var pool = group.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
@@ -182,9 +182,9 @@ public final class StorageTuner {
 
   /// Measures random writes with zero, one and two snapshots of each kind.
   ///
-  /// @throws StorageSystemException as [#chunkSize]
+  /// @throws StorageException as [#chunkSize]
   public TuningReport snapshotCost(BenchmarkScratchLocation location, BenchmarkLimits limits)
-      throws StorageSystemException {
+      throws StorageException {
     begin();
     long region = limits.regionBytes();
     long store = region + region / 8 + SLACK_BYTES;
@@ -209,14 +209,14 @@ public final class StorageTuner {
 
   @FunctionalInterface
   private interface VolumeFactory {
-    ScratchVolume create() throws StorageSystemException;
+    ScratchVolume create() throws StorageException;
   }
 
   /// Fills the volume first, so that provisioning does not affect the comparison. Each number of
   /// snapshots has its own range, in which no earlier snapshot has a copy yet.
   private static void writes(
       TuningBenchmarkRun benchmark, String kind, ScratchVolume volume, VolumeFactory snapshot)
-      throws StorageSystemException {
+      throws StorageException {
     var filled =
         benchmark.fill(
             Map.of("snapshot", kind, "snapshots", "0"), FioWorkload.WRITE_SEQUENTIAL, volume);
@@ -240,9 +240,9 @@ public final class StorageTuner {
   /// Compares linear, striped and mirrored volumes as far as there are devices for them, a thin
   /// volume, and one whose pool has its metadata on a faster device.
   ///
-  /// @throws StorageSystemException as [#chunkSize]
+  /// @throws StorageException as [#chunkSize]
   public TuningReport layout(BenchmarkScratchLocation location, BenchmarkLimits limits)
-      throws StorageSystemException {
+      throws StorageException {
     begin();
     long region = limits.regionBytes();
     long needed = 2 * region + 3 * MIN_METADATA_BYTES + 3 * SLACK_BYTES;
@@ -285,8 +285,7 @@ public final class StorageTuner {
     return layouts;
   }
 
-  private static void layout(TuningBenchmarkRun benchmark, Layout layout)
-      throws StorageSystemException {
+  private static void layout(TuningBenchmarkRun benchmark, Layout layout) throws StorageException {
     var volume = layout.factory().create();
     var parameters = Map.of("layout", layout.name());
     var filled = benchmark.fill(parameters, FioWorkload.WRITE_SEQUENTIAL, volume);

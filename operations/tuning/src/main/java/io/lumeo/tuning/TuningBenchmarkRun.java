@@ -1,9 +1,9 @@
 package io.lumeo.tuning;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.MedianInterval;
 import io.lumeo.forecasts.TuningResult;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,7 +46,7 @@ final class TuningBenchmarkRun {
   /// time limit. Later workloads must stay in it, because a thin volume reads holes without I/O and
   /// allocates when they are written.
   FioRange fill(Map<String, String> parameters, FioWorkload workload, ScratchVolume volume)
-      throws StorageSystemException {
+      throws StorageException {
     var figures = run(parameters, workload, volume, region(), limits.regionBytes());
     return new FioRange(0, doneBytes(figures));
   }
@@ -66,7 +66,7 @@ final class TuningBenchmarkRun {
       ScratchVolume volume,
       FioRange range,
       long totalBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var key = new TreeMap<>(parameters);
     key.put("workload", workload.label());
     step(key);
@@ -78,9 +78,9 @@ final class TuningBenchmarkRun {
     return named;
   }
 
-  private void step(SortedMap<String, String> key) throws StorageSystemException {
+  private void step(SortedMap<String, String> key) throws StorageException {
     if (progress.isCancelled()) {
-      throw new StorageSystemException.Cancelled(
+      throw new StorageException.Cancelled(
           "benchmark %s was stopped after %d of %d measurements; no results were saved"
               .formatted(kind, done, total));
     }

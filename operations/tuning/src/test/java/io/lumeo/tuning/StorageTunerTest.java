@@ -3,13 +3,13 @@ package io.lumeo.tuning;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -72,7 +72,7 @@ class StorageTunerTest {
   }
 
   @Test
-  void chunksAreComparedAndTheResultsKept() throws StorageSystemException {
+  void chunksAreComparedAndTheResultsKept() throws StorageException {
     var study = tuner().chunkSize(VG, CHUNKS, LITTLE);
     assertThat(study.results()).hasSize(2 * 5);
     assertThat(study.results())
@@ -101,7 +101,7 @@ class StorageTunerTest {
   }
 
   @Test
-  void snapshotsOfBothKindsAreCompared() throws StorageSystemException {
+  void snapshotsOfBothKindsAreCompared() throws StorageException {
     var study = tuner().snapshotCost(VG, BenchmarkLimits.defaults());
     assertThat(study.results())
         .hasSize(2 * 7)
@@ -115,7 +115,7 @@ class StorageTunerTest {
 
   /// The recorded fio always stops after 1 MiB, as at the time limit on a slow disk.
   @Test
-  void snapshotsAreMeasuredInSeparatePartsOfWhatWasFilled() throws StorageSystemException {
+  void snapshotsAreMeasuredInSeparatePartsOfWhatWasFilled() throws StorageException {
     var commands = ScriptedCommandRunner.answering(host);
     tuner(commands, true, ProgressMonitor.none()).snapshotCost(VG, LITTLE);
     assertThat(commands.executed())
@@ -127,7 +127,7 @@ class StorageTunerTest {
   }
 
   @Test
-  void layoutsAreComparedOnDevicesOfTheirOwn() throws StorageSystemException {
+  void layoutsAreComparedOnDevicesOfTheirOwn() throws StorageException {
     var study = tuner().layout(DEVICES, LITTLE);
     assertThat(study.results())
         .extracting(result -> result.parameters().get("layout"))
@@ -141,7 +141,7 @@ class StorageTunerTest {
   }
 
   @Test
-  void singleDeviceIsNotStriped() throws StorageSystemException {
+  void singleDeviceIsNotStriped() throws StorageException {
     var place = new BenchmarkScratchLocation.EmptyDevices(List.of("/dev/sdc"), Optional.empty());
     assertThat(tuner().layout(place, LITTLE).results())
         .extracting(result -> result.parameters().get("layout"))
@@ -157,7 +157,7 @@ class StorageTunerTest {
       var commands = ScriptedCommandRunner.answering(host);
       assertThatThrownBy(
               () -> tuner(commands, false, ProgressMonitor.none()).chunkSize(place, CHUNKS, LITTLE))
-          .isInstanceOf(StorageSystemException.Cancelled.class)
+          .isInstanceOf(StorageException.Cancelled.class)
           .hasMessageContaining("nothing was changed");
       assertThat(commands.executed())
           .noneMatch(command ->
@@ -169,7 +169,7 @@ class StorageTunerTest {
   void aDeviceThatIsNotEmptyIsRefused() {
     host.signatures.put("/dev/sdd", "ext4");
     assertThatThrownBy(() -> tuner().layout(DEVICES, LITTLE))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("/dev/sdd on scripted is not empty")
         .hasMessageContaining("ext4");
     assertThat(questions).isEmpty();
@@ -179,18 +179,18 @@ class StorageTunerTest {
   @Test
   void rejectsInvalidDeviceOrGroup() {
     assertThatThrownBy(() -> tuner().layout(on("/dev/../etc/passwd"), LITTLE))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
     assertThatThrownBy(() -> tuner().layout(on("sdc; reboot"), LITTLE))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
     assertThatThrownBy(() -> tuner().layout(on("/dev/none"), LITTLE))
-        .isInstanceOf(StorageSystemException.NotFound.class)
+        .isInstanceOf(StorageException.NotFound.class)
         .hasMessageContaining("block device /dev/none does not exist");
     assertThatThrownBy(
             () -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("-x y"), LITTLE))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
     assertThatThrownBy(
             () -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("none"), LITTLE))
-        .isInstanceOf(StorageSystemException.NotFound.class)
+        .isInstanceOf(StorageException.NotFound.class)
         .hasMessage("volume group none does not exist on scripted; list volume groups with `vgs`");
     assertThatThrownBy(() -> new BenchmarkScratchLocation.EmptyDevices(List.of(), Optional.empty()))
         .isInstanceOf(IllegalArgumentException.class);
@@ -204,7 +204,7 @@ class StorageTunerTest {
   void aGroupKeepsItsReserve() {
     host.vgFree = Long.toString(5L << 30);
     assertThatThrownBy(() -> tuner().chunkSize(VG, CHUNKS, LITTLE))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class)
+        .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessageContaining("5 % of its size must stay free");
     assertThat(host.isAsBefore()).isTrue();
   }
@@ -213,7 +213,7 @@ class StorageTunerTest {
   void tooSmallDevicesAreReleased() {
     host.vgFree = Long.toString(1 << 20);
     assertThatThrownBy(() -> tuner().chunkSize(DEVICES, CHUNKS, LITTLE))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class)
+        .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessageContaining("the devices have 1 MiB");
     assertThat(host.isAsBefore()).isTrue();
   }
@@ -222,7 +222,7 @@ class StorageTunerTest {
   void chunksThatThePoolCannotHaveAreRefused() {
     for (var chunks : List.of(List.of(64L << 10), List.of(64L << 10, 100_000L), List.of(0L, 1L))) {
       assertThatThrownBy(() -> tuner().chunkSize(VG, chunks, LITTLE))
-          .isInstanceOf(StorageSystemException.Refused.class)
+          .isInstanceOf(StorageException.Refused.class)
           .hasMessageContaining("multiples of 64 KiB");
     }
     assertThatThrownBy(() -> new BenchmarkLimits(1, Duration.ofSeconds(1), 1))
@@ -233,7 +233,7 @@ class StorageTunerTest {
   void withoutFioNothingIsBegun() {
     host.fioVersion = "";
     assertThatThrownBy(() -> tuner().snapshotCost(VG, LITTLE))
-        .isInstanceOf(StorageSystemException.Unsupported.class)
+        .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("install fio");
   }
 
@@ -259,14 +259,14 @@ class StorageTunerTest {
         };
     assertThatThrownBy(() ->
             tuner(ScriptedCommandRunner.answering(host), true, stop).chunkSize(VG, CHUNKS, LITTLE))
-        .isInstanceOf(StorageSystemException.Cancelled.class)
+        .isInstanceOf(StorageException.Cancelled.class)
         .hasMessageContaining("after 7 of 20 measurements");
     assertThat(host.isAsBefore()).isTrue();
     assertThat(baseline.find("chunk-size", "scripted")).isEmpty();
   }
 
   @Test
-  void nextBenchmarkRemovesLeftovers() throws StorageSystemException {
+  void nextBenchmarkRemovesLeftovers() throws StorageException {
     leave();
     assertThat(tuner().leftovers())
         .containsExactly("vg/lumeo_tune_snap3", "vg/lumeo_tune_thin2", "vg/lumeo_tune_pool1");
@@ -283,7 +283,7 @@ class StorageTunerTest {
     assertThatThrownBy(() ->
             tuner(ScriptedCommandRunner.answering(host), false, ProgressMonitor.none())
                 .snapshotCost(VG, LITTLE))
-        .isInstanceOf(StorageSystemException.Busy.class)
+        .isInstanceOf(StorageException.Busy.class)
         .hasMessageContaining("lumeo_tune_pool1");
     assertThat(host.volumes).hasSize(4);
   }
@@ -304,7 +304,7 @@ class StorageTunerTest {
     leave();
     add("v94", "precious", "thin,sparse", "public", "lumeo_tune_pool1", false);
     assertThatThrownBy(() -> tuner().removeLeftovers())
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("it contains vg/precious, which no benchmark created");
     assertThat(host.volumes).containsKeys("v91", "v94");
   }
@@ -312,7 +312,7 @@ class StorageTunerTest {
   /// After any failure the host is either restored, or the leftovers are reported and the next
   /// benchmark removes them.
   @SeededTest
-  void anUnreliableHostIsLeftAsItWasOrTheRestIsFound(Random random) throws StorageSystemException {
+  void anUnreliableHostIsLeftAsItWasOrTheRestIsFound(Random random) throws StorageException {
     for (int i = 0; i < 5; i++) {
       var unreliable = ScriptedCommandRunner.answering(host).unreliable(random, 0.03);
       var kept = new ArrayList<TuningResult>();
@@ -325,7 +325,7 @@ class StorageTunerTest {
                     .snapshotCost(place, LITTLE)
                     .results());
         assertThat(host.isAsBefore()).isTrue();
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         assertThat(unreliable.injectedFaults()).as(failure.getMessage()).isNotEmpty();
         assertThat(kept).isEmpty();
       } finally {

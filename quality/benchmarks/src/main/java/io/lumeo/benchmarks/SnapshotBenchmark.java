@@ -1,12 +1,12 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.BenchmarkResult.Target;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class SnapshotBenchmark {
 
   @FunctionalInterface
   private interface Measurement {
-    BenchmarkResult of(ThinVolumeManager volumes) throws IOException, StorageSystemException;
+    BenchmarkResult of(ThinVolumeManager volumes) throws IOException;
   }
 
   private static BenchmarkResult measure(
@@ -70,7 +70,7 @@ final class SnapshotBenchmark {
                 .toList());
       }
       return measurement.of(volumes);
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       throw new IOException(e.getMessage(), e);
     } finally {
       DirectoryCleaner.delete(directory);
@@ -95,8 +95,7 @@ final class SnapshotBenchmark {
 
   /// Alternates a snapshot planned and applied through [PoolStorageSystem] with one taken directly.
   /// Both are then deleted, because planning cost grows with the number of volumes.
-  private static BenchmarkResult plans(String what, ThinVolumeManager volumes)
-      throws IOException, StorageSystemException {
+  private static BenchmarkResult plans(String what, ThinVolumeManager volumes) throws IOException {
     var direct = new PoolHandle(volumes, NbdExportController.NONE).nonClosingView();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =

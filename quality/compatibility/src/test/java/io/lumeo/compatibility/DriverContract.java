@@ -3,6 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyComparer;
@@ -14,7 +15,6 @@ import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
@@ -85,7 +85,7 @@ final class DriverContract {
   private int names;
 
   DriverContract(DriverFixture source, DriverFixture target, Random random)
-      throws StorageSystemException {
+      throws StorageException {
     this.source = source;
     this.target = target;
     this.targetPool = target.pool();
@@ -217,7 +217,7 @@ final class DriverContract {
   }
 
   private SnapshotCopyResult copy(String snapshot, String name, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return new SnapshotCopier(source.system(), target.system(), DriverContract::apply)
         .copy(
             new SnapshotCopyRequest(snapshot, targetPool, name, new TreeSet<>(), "contract"),
@@ -231,7 +231,7 @@ final class DriverContract {
     var name = newName();
     var stop = new StopDuring(random.nextBoolean() ? "copy" : "verify");
     assertThatThrownBy(() -> copy(snapshot, name, stop))
-        .isInstanceOf(StorageSystemException.Cancelled.class);
+        .isInstanceOf(StorageException.Cancelled.class);
     var incomplete = named(target, name);
     assertThat(incomplete.isIncompleteCopy()).isTrue();
     var uuid = incomplete.uuid();
@@ -252,7 +252,7 @@ final class DriverContract {
     copy(snapshot);
   }
 
-  private void applyRetention() throws StorageSystemException {
+  private void applyRetention() throws StorageException {
     var facts =
         source.system().basicInventory().snapshotsOf(volume).stream()
             .map(snapshot -> SnapshotTags.read(snapshot, false, false))
@@ -285,7 +285,7 @@ final class DriverContract {
     notOfPolicy.add(snapshot);
   }
 
-  private void compare() throws StorageSystemException {
+  private void compare() throws StorageException {
     var results =
         new SnapshotCopyComparer(source.system(), target.system(), DriverContract::apply)
             .compare(volume, targetPool, ProgressMonitor.none());
@@ -310,22 +310,21 @@ final class DriverContract {
     return prefix + "-" + ++names;
   }
 
-  private static PlanOutcome apply(StorageSystem system, Change change)
-      throws StorageSystemException {
+  private static PlanOutcome apply(StorageSystem system, Change change) throws StorageException {
     try {
       return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
-    } catch (StorageSystemException.StalePlan _) {
+    } catch (StorageException.StalePlan _) {
       // The history also changes storage behind the driver. Plan again, as the change pipeline
       // does.
       return system.apply(system.plan(change), ProgressMonitor.none());
     }
   }
 
-  private static Volume find(DriverFixture site, String uuid) throws StorageSystemException {
+  private static Volume find(DriverFixture site, String uuid) throws StorageException {
     return site.system().basicInventory().volume(uuid).orElseThrow();
   }
 
-  private static Volume named(DriverFixture site, String name) throws StorageSystemException {
+  private static Volume named(DriverFixture site, String name) throws StorageException {
     return site.system().basicInventory().volumes().stream()
         .filter(one -> one.name().equals(name))
         .findFirst()

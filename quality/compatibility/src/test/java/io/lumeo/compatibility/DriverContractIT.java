@@ -1,5 +1,6 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
@@ -11,7 +12,6 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.PoolServerClient;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.Nightly;
@@ -132,7 +132,7 @@ class DriverContractIT {
   }
 
   @Test
-  void memory() throws StorageSystemException {
+  void memory() throws StorageException {
     var system =
         new InMemoryStorageSystem("memory", InstantSource.system())
             .group("vg", 1L << 30)

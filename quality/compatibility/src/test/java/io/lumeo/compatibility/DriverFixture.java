@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -28,7 +28,7 @@ interface DriverFixture {
   StorageSystem system();
 
   /// The uuid of the pool.
-  default String pool() throws StorageSystemException {
+  default String pool() throws StorageException {
     return system().basicInventory().pools().getFirst().uuid();
   }
 
@@ -168,23 +168,22 @@ interface DriverFixture {
   /// The RBD pool of a real Ceph, through QEMU.
   record OfCeph(CephTestCluster rig, StorageSystem system, Path scratch) implements DriverFixture {
     @Override
-    public String pool() throws StorageSystemException {
+    public String pool() throws StorageException {
       return system.basicInventory().pool(CephTestCluster.POOL).orElseThrow().uuid();
     }
 
     @Override
-    public boolean write(Volume volume, VolumeRange range, byte value)
-        throws StorageSystemException {
+    public boolean write(Volume volume, VolumeRange range, byte value) throws StorageException {
       return change(
           volume, "write -P %d %d %d".formatted(value, range.offset(), range.lengthBytes()));
     }
 
     @Override
-    public boolean discard(Volume volume, VolumeRange range) throws StorageSystemException {
+    public boolean discard(Volume volume, VolumeRange range) throws StorageException {
       return change(volume, "discard %d %d".formatted(range.offset(), range.lengthBytes()));
     }
 
-    private boolean change(Volume volume, String command) throws StorageSystemException {
+    private boolean change(Volume volume, String command) throws StorageException {
       if (volume.isSnapshot()) {
         return false;
       }
@@ -195,20 +194,19 @@ interface DriverFixture {
     }
 
     @Override
-    public boolean holds(Volume volume, byte[] expected)
-        throws StorageSystemException, IOException {
+    public boolean holds(Volume volume, byte[] expected) throws IOException {
       Files.deleteIfExists(scratch);
       rig.rbd("export", spec(volume), scratch);
       return Arrays.equals(Files.readAllBytes(scratch), expected);
     }
 
     @Override
-    public void rename(Volume snapshot, String name) throws StorageSystemException {
+    public void rename(Volume snapshot, String name) throws StorageException {
       var spec = spec(snapshot);
       rig.rbd("snap", "rename", spec, spec.replaceFirst("@.*", "@" + name));
     }
 
-    private String spec(Volume volume) throws StorageSystemException {
+    private String spec(Volume volume) throws StorageException {
       return String.valueOf(system.details(volume.uuid()).get("rbd"));
     }
   }

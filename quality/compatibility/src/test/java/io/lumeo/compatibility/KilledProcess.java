@@ -3,6 +3,7 @@ package io.lumeo.compatibility;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -12,7 +13,6 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.lvm.LvmGuest;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
 import java.io.DataInputStream;
@@ -114,7 +114,7 @@ public final class KilledProcess {
 
   /// The child's entry point. Applies a JSON-encoded change to the guest in the given directory, or
   /// inspects one of its snapshots.
-  public static void main(String[] arguments) throws InvalidJsonException, StorageSystemException {
+  public static void main(String[] arguments) throws InvalidJsonException, StorageException {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {
       var all =

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.StalePlan;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.SnapshotDownloader;
@@ -27,10 +31,6 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.StalePlan;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -135,43 +135,43 @@ public abstract class OperationsSuite {
     return place;
   }
 
-  private PlanOutcome apply(Change change) throws StorageSystemException {
+  private PlanOutcome apply(Change change) throws StorageException {
     return apply(plan(change));
   }
 
-  private Plan plan(Change change) throws StorageSystemException {
+  private Plan plan(Change change) throws StorageException {
     return place.system().plan(change);
   }
 
-  private PlanOutcome apply(Plan plan) throws StorageSystemException {
+  private PlanOutcome apply(Plan plan) throws StorageException {
     seen = null;
     return place.system().apply(plan, ProgressMonitor.none());
   }
 
   /// Returns the inventory, cached since the last change because a host scan takes a second.
-  private Inventory inventory() throws StorageSystemException {
+  private Inventory inventory() throws StorageException {
     if (seen == null) {
       seen = place.system().inventory();
     }
     return seen;
   }
 
-  private Pool pool() throws StorageSystemException {
+  private Pool pool() throws StorageException {
     return inventory().pool(place.pool()).orElseThrow();
   }
 
-  private Volume volume(String name) throws StorageSystemException {
+  private Volume volume(String name) throws StorageException {
     return inventory().volumes().stream()
         .filter(volume -> volume.name().equals(name))
         .findFirst()
         .orElseThrow(() -> new AssertionError("no volume " + name));
   }
 
-  private String uuid(String name) throws StorageSystemException {
+  private String uuid(String name) throws StorageException {
     return volume(name).uuid();
   }
 
-  private List<String> names() throws StorageSystemException {
+  private List<String> names() throws StorageException {
     return inventory().volumes().stream().map(Volume::name).toList();
   }
 
@@ -180,16 +180,16 @@ public abstract class OperationsSuite {
   }
 
   private void snapshot(String volume, String name, SortedSet<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     var outcome = apply(new Change.CreateSnapshot(uuid(volume), name, null, true, true, tags));
     assertThat(outcome.result()).isEqualTo(Result.DONE);
   }
 
-  private void remove(String uuid) throws StorageSystemException {
+  private void remove(String uuid) throws StorageException {
     apply(new Change.Trash(uuid, Duration.ZERO));
     try {
       assertThat(apply(new Change.Purge(uuid)).result()).isEqualTo(Result.DONE);
-    } catch (StorageSystemException.NotFound _) {
+    } catch (StorageException.NotFound _) {
       // The agent of a served pool is notified of the change and may purge first.
     }
     assertThat(inventory().volume(uuid)).isEmpty();
@@ -198,7 +198,7 @@ public abstract class OperationsSuite {
   // --- the suite
 
   @Test
-  void snapshotRecordsOwnerAndReason() throws StorageSystemException {
+  void snapshotRecordsOwnerAndReason() throws StorageException {
     var run = new PolicyRunKey("nightly", SCHEDULED);
     var origin = uuid("busy");
     var name = run.snapshotName("busy");
@@ -217,7 +217,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void retentionRemovesListedSnapshotsAndRespectsHolds() throws StorageSystemException {
+  void retentionRemovesListedSnapshotsAndRespectsHolds() throws StorageException {
     var origin = uuid("busy");
     for (int hour = 0; hour < 3; hour++) {
       var run = new PolicyRunKey("hourly", SCHEDULED.plus(Duration.ofHours(hour)));
@@ -250,7 +250,7 @@ public abstract class OperationsSuite {
     assertThat(RetentionPlanner.plan(snapshotsOf(origin), policy, now).deletions()).isEmpty();
   }
 
-  private List<RetentionCandidate> snapshotsOf(String origin) throws StorageSystemException {
+  private List<RetentionCandidate> snapshotsOf(String origin) throws StorageException {
     return inventory().snapshotsOf(origin).stream()
         .map(snapshot -> SnapshotTags.read(snapshot, false, false))
         .toList();
@@ -319,7 +319,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void unmanagedObjectsAreRemovedOnlyIfSystemAllows() throws StorageSystemException {
+  void unmanagedObjectsAreRemovedOnlyIfSystemAllows() throws StorageException {
     var foreign = volume("foreign");
     assertThatThrownBy(() -> plan(new Change.Purge(foreign.uuid()))).isInstanceOf(Refused.class);
     for (var change :
@@ -336,7 +336,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void aVolumeGrowsOnceAndIsThenAsLargeAsWanted() throws StorageSystemException {
+  void aVolumeGrowsOnceAndIsThenAsLargeAsWanted() throws StorageException {
     var quiet = volume("quiet");
     var change =
         new Change.ExtendVolume(quiet.uuid(), quiet.sizeBytes() + 16 * MIB, FileSystemResize.LEAVE);
@@ -391,7 +391,7 @@ public abstract class OperationsSuite {
     assertThat(sample(pool.uuid())).isEqualTo(to);
   }
 
-  private long sample(String uuid) throws StorageSystemException {
+  private long sample(String uuid) throws StorageException {
     for (var sample : place.system().usage()) {
       if (sample.uuid().equals(uuid) && sample.data() != null) {
         return sample.data().sizeBytes();
@@ -504,8 +504,7 @@ public abstract class OperationsSuite {
   /// For systems whose plans run in the caller; those of a served pool run in its server.
   ///
   /// @param dying the same system, whose process [dies][Died] between two steps
-  public final void expectACutPlanIsFoundAndFinished(StorageSystem dying)
-      throws StorageSystemException {
+  public final void expectACutPlanIsFoundAndFinished(StorageSystem dying) throws StorageException {
     snapshot("quiet", "cut", tags());
     var uuid = uuid("cut");
 
@@ -528,7 +527,7 @@ public abstract class OperationsSuite {
     }
   }
 
-  private Change completionOfACopy(String name) throws StorageSystemException {
+  private Change completionOfACopy(String name) throws StorageException {
     apply(
         new Change.BeginCopy(volume("quiet").pool(), name, MIB, null, "s", "o", SCHEDULED, tags()));
     return new Change.CompleteCopy(uuid(name));

@@ -5,6 +5,7 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.copies.SnapshotCopier;
@@ -15,7 +16,6 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
@@ -48,7 +48,7 @@ class SnapshotCopiesIT {
 
   @Test
   @Nightly
-  void existingDataIsNotTransferredAgain() throws IOException, StorageSystemException {
+  void existingDataIsNotTransferredAgain() throws IOException {
     try (var guest = LvmGuest.boot(dir, 300, 300)) {
       guest.shell(
           """
@@ -77,7 +77,7 @@ class SnapshotCopiesIT {
       snapshot(guest, "two");
       long before = pool(guest).data().usedBytes();
       assertThatThrownBy(() -> copy(guest, "two", new CutAfter(8 * MIB)))
-          .isInstanceOf(StorageSystemException.Cancelled.class)
+          .isInstanceOf(StorageException.Cancelled.class)
           .hasMessageContaining("the next attempt resumes");
       var second = copy(guest, "two", ProgressMonitor.none());
       assertThat(second.base()).contains("one");
@@ -103,7 +103,7 @@ class SnapshotCopiesIT {
   }
 
   @Test
-  void anInactivePoolAndAMountedBaseCanBeVerified() throws IOException, StorageSystemException {
+  void anInactivePoolAndAMountedBaseCanBeVerified() throws IOException {
     try (var guest = LvmGuest.boot(dir, 200)) {
       guest.rig.loadLoop();
       guest.shell(
@@ -173,7 +173,7 @@ class SnapshotCopiesIT {
           (byte) 1);
       snapshot(guest, "two");
       assertThatThrownBy(() -> copy(guest, "two", new DriverContract.StopDuring("copy")))
-          .isInstanceOf(StorageSystemException.Cancelled.class);
+          .isInstanceOf(StorageException.Cancelled.class);
       var stopped = guest.system.basicInventory();
       assertThat(stopped.volume(first.volume()).orElseThrow().tags()).contains(VolumeTags.DIVERGED);
 
@@ -188,8 +188,7 @@ class SnapshotCopiesIT {
   }
 
   /// Copies from LVM to a native pool and back to verify that the drivers interoperate.
-  private void expectSameInAPoolOfOurOwn(LvmGuest guest)
-      throws IOException, StorageSystemException {
+  private void expectSameInAPoolOfOurOwn(LvmGuest guest) throws IOException {
     var directory = Files.createDirectory(dir.resolve("own"));
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
     ThinVolumeManager.create(PoolFiles.in(directory), format).close();
@@ -217,7 +216,7 @@ class SnapshotCopiesIT {
 
   private static void copy(
       StorageSystem source, String snapshot, StorageSystem target, String pool, String name)
-      throws StorageSystemException {
+      throws StorageException {
     var wanted = new SnapshotCopyRequest(snapshot, pool, name, new TreeSet<>(), "other");
     new SnapshotCopier(
             source,
@@ -259,12 +258,12 @@ class SnapshotCopiesIT {
     }
   }
 
-  private static void snapshot(LvmGuest guest, String name) throws StorageSystemException {
+  private static void snapshot(LvmGuest guest, String name) throws StorageException {
     guest.apply(new Change.CreateSnapshot(guest.uuid("data"), name, null, false, true, none()));
   }
 
   private static SnapshotCopyResult copy(LvmGuest guest, String name, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return new SnapshotCopier(
             guest.system,
             guest.system,
@@ -275,7 +274,7 @@ class SnapshotCopiesIT {
             progress);
   }
 
-  private static Pool pool(LvmGuest guest) throws StorageSystemException {
+  private static Pool pool(LvmGuest guest) throws StorageException {
     var seen = guest.system.basicInventory();
     return seen.pools().stream()
         .filter(any -> seen.nameOf(any).equals("far/pool"))
@@ -284,7 +283,7 @@ class SnapshotCopiesIT {
   }
 
   private static void expectSame(LvmGuest guest, String name, SnapshotCopyResult copied)
-      throws StorageSystemException {
+      throws StorageException {
     var copy = guest.system.basicInventory().volume(copied.volume()).orElseThrow();
     assertThat(copy.isSnapshot()).isTrue();
     assertThat(copy.readOnly()).isTrue();

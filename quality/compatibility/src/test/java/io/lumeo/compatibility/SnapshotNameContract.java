@@ -3,12 +3,12 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -32,7 +32,7 @@ final class SnapshotNameContract {
   private final String b;
 
   /// Creates `a@monday` and `b@monday`, as a policy would.
-  SnapshotNameContract(StorageSystem system, String pool) throws StorageSystemException {
+  SnapshotNameContract(StorageSystem system, String pool) throws StorageException {
     this.system = system;
     this.pool = pool;
     a = create("a", A_BYTES);
@@ -51,7 +51,7 @@ final class SnapshotNameContract {
     assertThat(names().snapshot("b@monday").attributes().address()).contains("/b@monday");
   }
 
-  void run() throws StorageSystemException {
+  void run() throws StorageException {
     var ofB = checkNamesakes(names(), "a", "b");
     assertThat(SnapshotTags.isModified(ofB)).isFalse();
     assertThatThrownBy(() -> system.plan(snapshot(a, "monday"))).isInstanceOf(AlreadyExists.class);
@@ -62,7 +62,7 @@ final class SnapshotNameContract {
     checkCopies();
   }
 
-  private void checkTrash(String ofB) throws StorageSystemException {
+  private void checkTrash(String ofB) throws StorageException {
     apply(new Change.Trash(ofB, Duration.ofDays(1)));
     var names = names();
     assertThat(names.snapshot("monday").origin()).isEqualTo(a);
@@ -76,7 +76,7 @@ final class SnapshotNameContract {
     assertThat(SnapshotTags.isModified(checkNamesakes(names(), "a", "b"))).isFalse();
   }
 
-  private void checkRollbackAndRenames(String ofB) throws StorageSystemException {
+  private void checkRollbackAndRenames(String ofB) throws StorageException {
     var name = "x".repeat(100);
     apply(new Change.RollBack(a, names().snapshot("a@monday").uuid(), true, name));
     apply(new Change.Rename(ofB, name));
@@ -88,7 +88,7 @@ final class SnapshotNameContract {
     assertThat(SnapshotTags.isModified(names.snapshot(ofB))).isTrue();
   }
 
-  private void checkDeletedVolume(String orphan) throws StorageSystemException {
+  private void checkDeletedVolume(String orphan) throws StorageException {
     apply(new Change.Delete(b));
     var successor = create("c", B_BYTES);
     apply(snapshot(successor, "monday"));
@@ -97,7 +97,7 @@ final class SnapshotNameContract {
     assertThat(names.address(names.snapshot(orphan)).path()).doesNotContain("@");
   }
 
-  private void checkCopies() throws StorageSystemException {
+  private void checkCopies() throws StorageException {
     for (var volume : List.of("d", "e")) {
       var tags = new TreeSet<>(Set.of(VolumeTags.copiedFrom("other", "pool/" + volume)));
       var begin =
@@ -117,7 +117,7 @@ final class SnapshotNameContract {
 
   /// Returns the snapshot of the second volume.
   private static Volume checkNamesakes(VolumeNameResolver names, String first, String second)
-      throws StorageSystemException {
+      throws StorageException {
     var snapshot = names.snapshot(second + "@monday");
     assertThat(names.snapshot(first + "@monday").sizeBytes()).isEqualTo(A_BYTES);
     assertThat(snapshot.sizeBytes()).isEqualTo(B_BYTES);
@@ -127,7 +127,7 @@ final class SnapshotNameContract {
     return snapshot;
   }
 
-  private String create(String name, long sizeBytes) throws StorageSystemException {
+  private String create(String name, long sizeBytes) throws StorageException {
     return apply(new Change.CreateVolume(pool, name, sizeBytes, new TreeSet<>()))
         .volumes()
         .getFirst();
@@ -139,11 +139,11 @@ final class SnapshotNameContract {
         volume, name, null, false, true, SnapshotTags.withCreationTags(tags, name, true));
   }
 
-  private VolumeNameResolver names() throws StorageSystemException {
+  private VolumeNameResolver names() throws StorageException {
     return new VolumeNameResolver(system.basicInventory());
   }
 
-  private PlanOutcome apply(Change change) throws StorageSystemException {
+  private PlanOutcome apply(Change change) throws StorageException {
     return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.ForwardingStorageSystem;
@@ -7,7 +8,6 @@ import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.plan.Change;
@@ -55,7 +55,7 @@ public final class UnhealthyFakeDriver implements StorageDriver {
     return new ForwardingStorageSystem(memory) {
       /// The in-memory system does not free pool space automatically.
       @Override
-      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
         var outcome = memory.apply(plan, progress);
         if (plan.change() instanceof Change.Delete) {
           memory.freeData("attic", POOL_BYTES);
@@ -69,7 +69,7 @@ public final class UnhealthyFakeDriver implements StorageDriver {
       }
 
       @Override
-      public Plan preview(Change change) throws StorageSystemException {
+      public Plan preview(Change change) throws StorageException {
         return plan(change);
       }
     };
@@ -93,7 +93,7 @@ public final class UnhealthyFakeDriver implements StorageDriver {
       var junk = system.contents().volume("attic/junk").orElseThrow().uuid();
       system.write(junk, 850 * MIB);
       system.apply(system.plan(new Change.Trash(junk, Duration.ofDays(7))), ProgressMonitor.none());
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       throw new IllegalStateException(e);
     }
     return system;

@@ -288,7 +288,7 @@ public final class CrashingDisk implements BlockDevice {
 
   private void checkOpen() throws StorageException {
     if (closed) {
-      throw new StorageException.Failed("the disk is closed; take a copy of it");
+      throw new StorageException.Unavailable("the disk is closed; take a copy of it");
     }
   }
 }

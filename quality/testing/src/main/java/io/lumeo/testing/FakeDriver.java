@@ -1,12 +1,12 @@
 package io.lumeo.testing;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.plan.Change;
@@ -71,7 +71,7 @@ public final class FakeDriver implements StorageDriver {
       }
 
       @Override
-      public Plan preview(Change change) throws StorageSystemException {
+      public Plan preview(Change change) throws StorageException {
         return plan(change);
       }
     };

@@ -1,9 +1,9 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Plan;
@@ -72,13 +72,13 @@ final class InMemoryPlanBuilder extends PlanBuilder<InMemoryPlanner.Effect, InMe
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageSystemException {
+  protected void checkRemovable(String uuid) throws StorageException {
     var volume = content(uuid);
     if (!volume.tags.contains(VolumeTags.MANAGED)) {
       throw new Refused("%s was not made by Lumeo".formatted(volume.name));
     }
     if (volume.open) {
-      throw new StorageSystemException.Busy("%s is open".formatted(volume.name));
+      throw new StorageException.Busy("%s is open".formatted(volume.name));
     }
   }
 

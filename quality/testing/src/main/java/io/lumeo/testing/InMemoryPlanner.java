@@ -1,13 +1,13 @@
 package io.lumeo.testing;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.naming.VolumeTags;
@@ -46,7 +46,7 @@ final class InMemoryPlanner {
     }
   }
 
-  Draft draft(Change change) throws StorageSystemException {
+  Draft draft(Change change) throws StorageException {
     if (store.lacking.contains(needed(change))) {
       throw unsupported(change);
     }
@@ -145,7 +145,7 @@ final class InMemoryPlanner {
 
   // --- volumes and snapshots
 
-  private Draft create(Change.CreateVolume change) throws StorageSystemException {
+  private Draft create(Change.CreateVolume change) throws StorageException {
     if (change.keyFile() != null
         || change.quotaBytes() != null
         || change.externalOrigin() != null) {
@@ -173,7 +173,7 @@ final class InMemoryPlanner {
         });
   }
 
-  private Draft snapshot(Change.CreateSnapshot change) throws StorageSystemException {
+  private Draft snapshot(Change.CreateSnapshot change) throws StorageException {
     var origin = volume(change.volume());
     var naming = builder.newSnapshot(origin.uuid, change.name(), change.tags());
     var size = change.store();
@@ -238,7 +238,7 @@ final class InMemoryPlanner {
     return made;
   }
 
-  private Draft copy(Change.CreateClone change) throws StorageSystemException {
+  private Draft copy(Change.CreateClone change) throws StorageException {
     var source = volume(change.source());
     var naming = builder.newClone(change);
     var pool = thinPoolOf(source);
@@ -248,7 +248,7 @@ final class InMemoryPlanner {
         () -> add(source, naming, Volume.Kind.THIN, pool).active = change.active());
   }
 
-  private Draft beginCopy(Change.BeginCopy change) throws StorageSystemException {
+  private Draft beginCopy(Change.BeginCopy change) throws StorageException {
     var pool = pool(change.pool());
     var naming = builder.in(pool.group).newCopy(change);
     var base = change.base() == null ? null : volume(change.base());
@@ -275,7 +275,7 @@ final class InMemoryPlanner {
         });
   }
 
-  private Draft sealCopy(String uuid, boolean complete) throws StorageSystemException {
+  private Draft sealCopy(String uuid, boolean complete) throws StorageException {
     var copy = volume(uuid);
     if (VolumeTags.copySourceIn(copy.tags).isEmpty()) {
       throw new Refused("%s is no copy".formatted(copy.name));
@@ -292,7 +292,7 @@ final class InMemoryPlanner {
             });
   }
 
-  private Draft rollBack(Change.RollBack change) throws StorageSystemException {
+  private Draft rollBack(Change.RollBack change) throws StorageException {
     var volume = volume(change.volume());
     var snapshot = volume(change.snapshot());
     if (!volume.uuid.equals(snapshot.origin) || snapshot.isInvalid()) {
@@ -325,7 +325,7 @@ final class InMemoryPlanner {
 
   // --- growth
 
-  private Draft extendVolume(Change.ExtendVolume change) throws StorageSystemException {
+  private Draft extendVolume(Change.ExtendVolume change) throws StorageException {
     var volume = volume(change.volume());
     var size = extents(change.sizeBytes());
     if (size < volume.sizeBytes) {
@@ -364,7 +364,7 @@ final class InMemoryPlanner {
     }
   }
 
-  private Draft growFileSystem(Change.GrowFileSystem change) throws StorageSystemException {
+  private Draft growFileSystem(Change.GrowFileSystem change) throws StorageException {
     var volume = volume(change.volume());
     checkMounted(volume);
     return volume.fileSystemBytes >= volume.sizeBytes
@@ -375,7 +375,7 @@ final class InMemoryPlanner {
             () -> volume.fileSystemBytes = volume.sizeBytes);
   }
 
-  private Draft extendStore(Change.ExtendSnapshotStore change) throws StorageSystemException {
+  private Draft extendStore(Change.ExtendSnapshotStore change) throws StorageException {
     var snapshot = volume(change.snapshot());
     if (snapshot.isInvalid()) {
       throw new Refused("%s has overflowed".formatted(snapshot.name));
@@ -391,7 +391,7 @@ final class InMemoryPlanner {
         snapshot.group, "extend the store of " + snapshot.name, () -> snapshot.storeBytes = size);
   }
 
-  private Draft extendData(Change.ExtendPoolData change) throws StorageSystemException {
+  private Draft extendData(Change.ExtendPoolData change) throws StorageException {
     var pool = pool(change.pool());
     var size = extents(change.sizeBytes());
     checkFreeSpace(pool.group, size - pool.dataBytes);
@@ -400,7 +400,7 @@ final class InMemoryPlanner {
         : Draft.of(pool.group, "extend the data of " + pool.name, () -> pool.dataBytes = size);
   }
 
-  private Draft extendMetadata(Change.ExtendPoolMetadata change) throws StorageSystemException {
+  private Draft extendMetadata(Change.ExtendPoolMetadata change) throws StorageException {
     var pool = pool(change.pool());
     var size = extents(change.sizeBytes());
     checkFreeSpace(pool.group, 2 * (size - pool.metadataBytes));
@@ -410,7 +410,7 @@ final class InMemoryPlanner {
             pool.group, "extend the metadata of " + pool.name, () -> pool.metadataBytes = size);
   }
 
-  private Draft addDevices(Change.AddDevices change) throws StorageSystemException {
+  private Draft addDevices(Change.AddDevices change) throws StorageException {
     var group = store.groups.get(change.pool());
     if (group == null) {
       throw new NotFound("there is no group %s".formatted(change.pool()));
@@ -435,7 +435,7 @@ final class InMemoryPlanner {
             store.nextUuid("pv"), path, group.uuid, new SpaceUsage(bytes, 0), false));
   }
 
-  private Draft trim(Change.Trim change) throws StorageSystemException {
+  private Draft trim(Change.Trim change) throws StorageException {
     var volume = volume(change.volume());
     checkMounted(volume);
     var pool = thinPoolOf(volume);
@@ -451,14 +451,14 @@ final class InMemoryPlanner {
 
   // --- settings
 
-  private Draft activate(Change.Activate change) throws StorageSystemException {
+  private Draft activate(Change.Activate change) throws StorageException {
     var volume = volume(change.volume());
     return volume.active == change.active()
         ? Draft.nothing(volume.group)
         : Draft.of(volume.group, "activate " + volume.name, () -> volume.active = change.active());
   }
 
-  private Draft setSelfExtension(Change.SetAutoExtend change) throws StorageSystemException {
+  private Draft setSelfExtension(Change.SetAutoExtend change) throws StorageException {
     var pool = pool(change.pool());
     return Draft.of(
         pool.group, "let the system extend " + pool.name, () -> pool.selfExtension = change.rule());

@@ -1,5 +1,6 @@
 package io.lumeo.testing;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.Inventory;
@@ -7,7 +8,6 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DataChecksums;
@@ -350,12 +350,12 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Inventory inventory() throws StorageSystemException {
+  public synchronized Inventory inventory() throws StorageException {
     failToRead();
     return store.inventory(clock.instant());
   }
 
-  private synchronized void failToRead() throws StorageSystemException {
+  private synchronized void failToRead() throws StorageException {
     var mishap = draw();
     if (mishap == null) {
       return;
@@ -364,17 +364,16 @@ public final class InMemoryStorageSystem implements StorageSystem {
       case IS_NOT_REACHED, HANGS, HANGS_AFTERWARDS -> throw notReached();
       case ANSWERS_GARBAGE -> throw new IllegalStateException("the report makes no sense");
       case CRASHES, CRASHES_AFTERWARDS -> throw new Crash();
-      case FAILS, HALF, IS_UNDONE ->
-          throw new StorageSystemException.CommandFailed("the report failed");
+      case FAILS, HALF, IS_UNDONE -> throw new StorageException.CommandFailed("the report failed");
     }
   }
 
-  private StorageSystemException notReached() {
-    return new StorageSystemException.Unreachable(name + " does not answer");
+  private StorageException notReached() {
+    return new StorageException.Unavailable(name + " does not answer");
   }
 
   @Override
-  public synchronized List<UsageSample> usage() throws StorageSystemException {
+  public synchronized List<UsageSample> usage() throws StorageException {
     failToRead();
     var samples = new ArrayList<UsageSample>();
     for (var pool : store.pools.values()) {
@@ -390,42 +389,40 @@ public final class InMemoryStorageSystem implements StorageSystem {
 
   @Override
   public synchronized SnapshotDelta delta(String snapshot, @Nullable String base)
-      throws StorageSystemException {
+      throws StorageException {
     failToRead();
     var wanted = known(snapshot);
     if (wanted.kind != Volume.Kind.THIN_SNAPSHOT) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "cannot list the changes of %s: it is not a thin snapshot".formatted(wanted.name));
     }
     return wanted.blocks.since(base == null ? new InMemoryVolumeBlocks() : known(base).blocks);
   }
 
   @Override
-  public synchronized List<VolumeRange> unmodifiedExtents(String snapshot)
-      throws StorageSystemException {
+  public synchronized List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     failToRead();
     return known(snapshot).blocks.inherited();
   }
 
   /// Damages the block at a byte offset of a volume without a write.
-  public synchronized void corrupt(String volume, long offset) throws StorageSystemException {
+  public synchronized void corrupt(String volume, long offset) throws StorageException {
     known(volume).blocks.corrupt(offset);
   }
 
   /// Like [#corrupt], for all volumes that share the block.
-  public synchronized void corruptShared(String volume, long offset) throws StorageSystemException {
+  public synchronized void corruptShared(String volume, long offset) throws StorageException {
     replaceShared(volume, offset, -known(volume).blocks.read(offset).getLong());
   }
 
-  private void replaceShared(String volume, long offset, long content)
-      throws StorageSystemException {
+  private void replaceShared(String volume, long offset, long content) throws StorageException {
     long present = known(volume).blocks.read(offset).getLong();
     store.volumes.values().forEach(any -> any.blocks.replace(offset, present, content));
   }
 
   @Override
   public synchronized void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
+      throws StorageException {
     failToRead();
     long bytes = InMemoryVolumeBlocks.BLOCK_BYTES;
     known(volume)
@@ -443,7 +440,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
 
   @Override
   public synchronized List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-      throws StorageSystemException {
+      throws StorageException {
     failToRead();
     var checksums = new ArrayList<String>();
     for (var unit : DataChecksums.units(ranges, unitBytes)) {
@@ -457,8 +454,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized boolean repair(String volume, DataRepair repair)
-      throws StorageSystemException {
+  public synchronized boolean repair(String volume, DataRepair repair) throws StorageException {
     var sectors = DataChecksums.ofSectors(known(volume).blocks.read(repair.offset()).array());
     boolean isDamaged = DataChecksums.fingerprint(sectors).equals(repair.damaged());
     if (isDamaged) {
@@ -468,26 +464,25 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   /// Discards whole blocks of a volume.
-  public synchronized void discard(String volume, VolumeRange range) throws StorageSystemException {
+  public synchronized void discard(String volume, VolumeRange range) throws StorageException {
     known(volume).blocks.empty(range);
   }
 
-  private InMemoryStorageState.Content known(String uuid) throws StorageSystemException.NotFound {
+  private InMemoryStorageState.Content known(String uuid) throws StorageException.NotFound {
     var volume = store.volumes.get(uuid);
     if (volume == null) {
-      throw new StorageSystemException.NotFound("there is no volume " + uuid);
+      throw new StorageException.NotFound("there is no volume " + uuid);
     }
     return volume;
   }
 
   @Override
   public synchronized VolumeRangeChannel open(
-      String volume, List<VolumeRange> parts, boolean writable) throws StorageSystemException {
+      String volume, List<VolumeRange> parts, boolean writable) throws StorageException {
     failToRead();
     var content = known(volume);
     if (writable && content.kind != Volume.Kind.THIN) {
-      throw new StorageSystemException.Refused(
-          "%s is whole, and not written to".formatted(content.name));
+      throw new StorageException.Refused("%s is whole, and not written to".formatted(content.name));
     }
     return new InMemoryVolumeIo(content.blocks, parts, this::failToRead);
   }
@@ -497,7 +492,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Plan plan(Change change) throws StorageSystemException {
+  public synchronized Plan plan(Change change) throws StorageException {
     failToRead();
     lastPlan++;
     return plan("%s-%08d".formatted(name, lastPlan), change, plans().draft(change));
@@ -522,15 +517,15 @@ public final class InMemoryStorageSystem implements StorageSystem {
 
   @Override
   public synchronized PlanOutcome apply(Plan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var draft = plans().draft(plan.change());
     if (draft.group().sequence != plan.sequence()) {
-      throw new StorageSystemException.StalePlan(
+      throw new StorageException.StalePlan(
           "group %s is at sequence %d and the plan was made at %d"
               .formatted(draft.group().name, draft.group().sequence, plan.sequence()));
     }
     if (progress.isCancelled()) {
-      throw new StorageSystemException.Cancelled("it was stopped before it began");
+      throw new StorageException.Cancelled("it was stopped before it began");
     }
     var mishap = draw();
     return mishap == null ? done(plan, draft) : gone(plan, draft, mishap);
@@ -561,23 +556,23 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   private PlanOutcome gone(Plan plan, InMemoryPlanner.Draft draft, InjectedFault mishap)
-      throws StorageSystemException {
+      throws StorageException {
     return switch (mishap) {
-      case FAILS -> throw new StorageSystemException.CommandFailed(plan.id() + " failed");
+      case FAILS -> throw new StorageException.CommandFailed(plan.id() + " failed");
       case HANGS -> {
         begun(plan, 0);
-        throw new StorageSystemException.TimedOut(plan.id() + " did not end");
+        throw new StorageException.TimedOut(plan.id() + " did not end");
       }
       case HANGS_AFTERWARDS -> {
         done(plan, draft);
         begun(plan, plan.steps().size());
-        throw new StorageSystemException.TimedOut(plan.id() + " did not end");
+        throw new StorageException.TimedOut(plan.id() + " did not end");
       }
       case HALF -> {
         draft.effects().getFirst().action().run();
         changed(plan, draft);
         begun(plan, 1);
-        throw new StorageSystemException.PartiallyApplied(
+        throw new StorageException.PartiallyApplied(
             "only the first step of %s was done".formatted(plan.id()), new Exception("half"));
       }
       case IS_UNDONE -> {
@@ -605,14 +600,14 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+  public synchronized List<UnfinishedPlan> unfinishedPlans() throws StorageException {
     failToRead();
     return List.copyOf(unfinished.values());
   }
 
   @Override
   public synchronized PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     failToRead();
     var known = unfinished.remove(plan.plan().id());
     if (known == null || known.stepsDone() == 0) {
@@ -629,18 +624,18 @@ public final class InMemoryStorageSystem implements StorageSystem {
 
   @Override
   public synchronized SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     failToRead();
     if (progress.isCancelled()) {
-      throw new StorageSystemException.Cancelled("the inspection was stopped");
+      throw new StorageException.Cancelled("the inspection was stopped");
     }
     inspections.add(request);
     var snapshot = store.volumes.get(request.snapshot());
     if (snapshot == null) {
-      throw new StorageSystemException.NotFound("there is no snapshot " + request.snapshot());
+      throw new StorageException.NotFound("there is no snapshot " + request.snapshot());
     }
     if (snapshot.tooSlow) {
-      throw new StorageSystemException.TimedOut("the inspection took too long");
+      throw new StorageException.TimedOut("the inspection took too long");
     }
     if (!snapshot.verifiable || snapshot.raw) {
       var verdict = SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
@@ -696,7 +691,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
   /// exclusive.
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var bytes = new HashMap<String, Long>();
     for (var volume : inventory().volumes()) {
       if (volumes.contains(volume.uuid())) {

@@ -2,7 +2,7 @@ package io.lumeo.testing;
 
 import static io.lumeo.testing.InMemoryVolumeBlocks.BLOCK_BYTES;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -23,7 +23,7 @@ final class InMemoryVolumeIo implements VolumeRangeChannel {
   /// The simulated connection to the volume.
   @FunctionalInterface
   interface Link {
-    void pass() throws StorageSystemException;
+    void pass() throws StorageException;
   }
 
   InMemoryVolumeIo(InMemoryVolumeBlocks blocks, List<VolumeRange> parts, Link line) {
@@ -43,7 +43,7 @@ final class InMemoryVolumeIo implements VolumeRangeChannel {
   }
 
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageException {
     line.pass();
     var bytes = ByteBuffer.allocate(lengthBytes);
     for (long at = position; at < position + lengthBytes; at += BLOCK_BYTES) {
@@ -57,7 +57,7 @@ final class InMemoryVolumeIo implements VolumeRangeChannel {
   }
 
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+  public void write(long position, ByteBuffer bytes) throws StorageException {
     line.pass();
     for (int at = 0; at < bytes.remaining(); at += BLOCK_BYTES) {
       blocks.write(offsetOf(position + at), bytes.slice(bytes.position() + at, BLOCK_BYTES));
@@ -65,13 +65,13 @@ final class InMemoryVolumeIo implements VolumeRangeChannel {
   }
 
   @Override
-  public void zero() throws StorageSystemException {
+  public void zero() throws StorageException {
     line.pass();
     parts.forEach(blocks::empty);
   }
 
   @Override
-  public byte[] digest() throws StorageSystemException {
+  public byte[] digest() throws StorageException {
     line.pass();
     var digest = new PaddedDigest();
     offsets.forEach(offset -> digest.update(blocks.read(offset)));

@@ -199,7 +199,7 @@ class CrashingDiskTest {
     var disk = new CrashingDisk(SIZE);
     write(disk, 0, 10, 1);
     disk.close();
-    assertThatThrownBy(disk::flush).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(disk::flush).isInstanceOf(StorageException.Unavailable.class);
     assertThat(read(disk.copy(), 0, 10)).containsOnly(1);
   }
 

@@ -1,10 +1,10 @@
 package io.lumeo.copies;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.content.ReadAhead;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
@@ -29,7 +29,7 @@ record DeltaTransfer(
   ///
   /// @param resuming whether an earlier attempt may have transferred some batches
   /// @return bytes transferred
-  long transfer(SnapshotDelta delta, boolean resuming) throws StorageSystemException {
+  long transfer(SnapshotDelta delta, boolean resuming) throws StorageException {
     for (var batch : VolumeRange.batches(delta.emptied())) {
       try (var to = target.open(copy, batch, true)) {
         to.zero();
@@ -57,7 +57,7 @@ record DeltaTransfer(
 
   /// Reads the next buffer while the current one is written.
   private void transfer(VolumeRangeChannel from, VolumeRangeChannel to, long before, long total)
-      throws StorageSystemException {
+      throws StorageException {
 
     try (var buffers = ReadAhead.of(from)) {
       for (long at = 0; buffers.hasNext(); ) {

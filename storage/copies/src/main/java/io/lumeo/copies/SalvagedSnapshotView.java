@@ -1,9 +1,9 @@
 package io.lumeo.copies;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
@@ -70,30 +70,30 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return withSnapshot(system.inventory());
   }
 
   @Override
-  public Inventory basicInventory() throws StorageSystemException {
+  public Inventory basicInventory() throws StorageException {
     return withSnapshot(system.basicInventory());
   }
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     return base != null && real(base).equals(real(snapshot))
         ? new SnapshotDelta(List.of(), List.of())
         : system.delta(real(snapshot), base == null ? null : real(base));
   }
 
   @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     return system.unmodifiedExtents(real(snapshot));
   }
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     var channel = system.open(real(volume), ranges, writable);
     return volume.equals(salvaged.uuid()) ? new SalvagingChannel(channel, ranges) : channel;
   }
@@ -124,13 +124,13 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
     /// Reads a range, with zeroes for its unreadable parts. A range that has failed once stays
     /// zeroes, so that the copy can be verified.
     @Override
-    public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+    public ByteBuffer read(long position, int lengthBytes) throws StorageException {
       var parts = inVolume(position, lengthBytes);
       try {
         if (VolumeRange.intersect(parts, unreadable.get()).isEmpty()) {
           return channel.read(position, lengthBytes);
         }
-      } catch (StorageSystemException.CommandFailed | StorageSystemException.Unreachable failure) {
+      } catch (StorageException.CommandFailed | StorageException.Unavailable failure) {
         if (lengthBytes <= PAGE_BYTES) {
           // A lost connection is not a bad sector.
           if (!system
@@ -150,22 +150,22 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
     }
 
     @Override
-    public byte[] digest() throws StorageSystemException {
+    public byte[] digest() throws StorageException {
       return PaddedDigest.of(this);
     }
 
     @Override
-    public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+    public void write(long position, ByteBuffer bytes) throws StorageException {
       channel.write(position, bytes);
     }
 
     @Override
-    public void zero() throws StorageSystemException {
+    public void zero() throws StorageException {
       channel.zero();
     }
 
     @Override
-    public void close() throws StorageSystemException {
+    public void close() throws StorageException {
       channel.close();
     }
 

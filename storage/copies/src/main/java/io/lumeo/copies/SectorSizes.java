@@ -1,7 +1,7 @@
 package io.lumeo.copies;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Collection;
@@ -18,17 +18,17 @@ public record SectorSizes(int contentBytes, int targetBytes) {
 
   /// The sizes for copying a volume or snapshot into the pool with this uuid.
   ///
-  /// @throws StorageSystemException if either system cannot be queried
+  /// @throws StorageException if either system cannot be queried
   public static SectorSizes of(
       StorageSystem source, Volume volume, StorageSystem target, String pool)
-      throws StorageSystemException {
+      throws StorageException {
     return new SectorSizes(ofContent(source, volume), target.sectorBytes(pool));
   }
 
   /// The sector size that a volume's content was written for, in bytes.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  public static int ofContent(StorageSystem system, Volume volume) throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  public static int ofContent(StorageSystem system, Volume volume) throws StorageException {
     var recorded = VolumeTags.sectorSizeIn(volume.tags());
     return recorded.isPresent() ? recorded.get() : system.sectorBytes(volume.pool());
   }

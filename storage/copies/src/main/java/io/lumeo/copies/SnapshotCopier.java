@@ -1,13 +1,13 @@
 package io.lumeo.copies;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeDamage;
@@ -48,14 +48,13 @@ public final class SnapshotCopier {
   public interface ChangeApplier {
     /// Plans and applies the change.
     ///
-    /// @throws StorageSystemException if the change is rejected or fails
-    PlanOutcome apply(StorageSystem system, Change change) throws StorageSystemException;
+    /// @throws StorageException if the change is rejected or fails
+    PlanOutcome apply(StorageSystem system, Change change) throws StorageException;
 
     /// Like [#apply], but treats a rollback as a failure.
     ///
-    /// @throws StorageSystemException if the change is rejected, fails or is rolled back
-    default PlanOutcome applyOrThrow(StorageSystem system, Change change)
-        throws StorageSystemException {
+    /// @throws StorageException if the change is rejected, fails or is rolled back
+    default PlanOutcome applyOrThrow(StorageSystem system, Change change) throws StorageException {
       var outcome = apply(system, change);
       if (outcome.result() == PlanOutcome.Result.UNDONE) {
         throw new CommandFailed(
@@ -80,14 +79,14 @@ public final class SnapshotCopier {
   /// @param pool the UUID of the target pool
   /// @throws NotFound if the snapshot does not exist
   /// @throws Refused if it is not a complete, read-only snapshot
-  public SnapshotCopyPreview preview(String snapshot, String pool) throws StorageSystemException {
+  public SnapshotCopyPreview preview(String snapshot, String pool) throws StorageException {
     return preview(snapshot, pool, source.basicInventory(), target.basicInventory());
   }
 
   /// Like [#preview], with all the checks of [#copy].
   ///
-  /// @throws StorageSystemException if the copy would be rejected or would not fit
-  public SnapshotCopyPreview dryRun(SnapshotCopyRequest request) throws StorageSystemException {
+  /// @throws StorageException if the copy would be rejected or would not fit
+  public SnapshotCopyPreview dryRun(SnapshotCopyRequest request) throws StorageException {
     var targetInventory = target.basicInventory();
     var proposal =
         preview(request.snapshot(), request.pool(), source.basicInventory(), targetInventory);
@@ -100,7 +99,7 @@ public final class SnapshotCopier {
 
   private SnapshotCopyPreview preview(
       String uuid, String pool, Inventory sourceInventory, Inventory targetInventory)
-      throws StorageSystemException {
+      throws StorageException {
     var snapshot = sourceInventory.volume(uuid).orElseThrow(() -> notFound(source, uuid));
     checkImmutable(sourceInventory, snapshot);
     VolumeDamage.checkIntact("copy", sourceInventory.displayNameOf(snapshot), snapshot);
@@ -175,7 +174,7 @@ public final class SnapshotCopier {
   }
 
   private SnapshotDelta delta(Volume snapshot, Optional<Volume> older, String pool)
-      throws StorageSystemException {
+      throws StorageException {
     return source
         .delta(snapshot.uuid(), older.map(Volume::uuid).orElse(null))
         .alignedTo(target.sectorBytes(pool), snapshot.sizeBytes());
@@ -265,13 +264,13 @@ public final class SnapshotCopier {
   /// Copies a snapshot, resuming an earlier attempt if possible. On return, the copy equals the
   /// snapshot.
   ///
-  /// @throws StorageSystemException.OutOfSpace if it would not fit; checked before starting and
-  ///   again before each batch
-  /// @throws StorageSystemException.Cancelled if it is cancelled; the next attempt resumes it
-  /// @throws StorageSystemException.CommandFailed if the new copy differs from the snapshot; it is
+  /// @throws StorageException.OutOfSpace if it would not fit; checked before starting and again
+  ///   before each batch
+  /// @throws StorageException.Cancelled if it is cancelled; the next attempt resumes it
+  /// @throws StorageException.CommandFailed if the new copy differs from the snapshot; it is
   ///   deleted
   public SnapshotCopyResult copy(SnapshotCopyRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var operation = new CopyOperation(request, progress);
     while (true) {
       var copied = operation.attempt();
@@ -296,7 +295,7 @@ public final class SnapshotCopier {
     }
 
     /// Returns empty if another attempt is needed.
-    Optional<SnapshotCopyResult> attempt() throws StorageSystemException {
+    Optional<SnapshotCopyResult> attempt() throws StorageException {
       var sourceInventory = source.basicInventory();
       var targetInventory = target.basicInventory();
       var proposal = preview(request.snapshot(), request.pool(), sourceInventory, targetInventory);
@@ -312,7 +311,7 @@ public final class SnapshotCopier {
     }
 
     private Optional<SnapshotCopyResult> verifyExisting(SnapshotCopyPair pair)
-        throws StorageSystemException {
+        throws StorageException {
       if (!stillMatches(pair)) {
         if (isCopyOf(pair.copy(), request.snapshot())) {
           reject(target, pair);
@@ -330,7 +329,7 @@ public final class SnapshotCopier {
 
     private Optional<SnapshotCopyResult> create(
         SnapshotCopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
-        throws StorageSystemException {
+        throws StorageException {
       var snapshot = proposal.snapshot();
       closest(snapshot, pairs(snapshot, request.pool(), sourceInventory, targetInventory))
           .filter(pair -> !pair.isReadOnly())
@@ -357,7 +356,7 @@ public final class SnapshotCopier {
           transferredBytes +=
               new DeltaTransfer(source, snapshot.uuid(), target, copy, targetSpace, progress)
                   .transfer(proposal.delta(), proposal.resumable().isPresent());
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           targetSpace.cleanUp(copy, failure, true, applier);
           throw failure;
         }
@@ -367,7 +366,7 @@ public final class SnapshotCopier {
     }
 
     private String beginOrResume(SnapshotCopyPreview proposal, TargetSpaceChecker targetSpace)
-        throws StorageSystemException {
+        throws StorageException {
       var sectors = SectorSizes.of(source, proposal.snapshot(), target, request.pool());
       warnings.addAll(sectors.warnings());
       if (proposal.resumable().isPresent()) {
@@ -390,7 +389,7 @@ public final class SnapshotCopier {
     }
 
     private Optional<SnapshotCopyResult> verifyAndComplete(
-        SnapshotCopyPreview proposal, String uuid) throws StorageSystemException {
+        SnapshotCopyPreview proposal, String uuid) throws StorageException {
       var copy = target.basicInventory().volume(uuid).orElseThrow(() -> notFound(target, uuid));
       var pair = new SnapshotCopyPair(proposal.snapshot(), copy);
       var fingerprint = verifier.fingerprint(pair).map(VolumeTags::fingerprint);
@@ -417,7 +416,7 @@ public final class SnapshotCopier {
 
     /// Checks a pair in the direction in which it was copied. In a reverse copy, the source's size
     /// may be the one that was rounded up.
-    private boolean stillMatches(SnapshotCopyPair pair) throws StorageSystemException {
+    private boolean stillMatches(SnapshotCopyPair pair) throws StorageException {
       return isCopyOf(pair.copy(), pair.snapshot().uuid())
           ? verifier.stillMatches(pair)
           : new SnapshotCopyVerifier(/* source= */ target, /* target= */ source, progress)
@@ -425,8 +424,7 @@ public final class SnapshotCopier {
                   new SnapshotCopyPair(/* snapshot= */ pair.copy(), /* copy= */ pair.snapshot()));
     }
 
-    private void reject(StorageSystem systemOfCopy, SnapshotCopyPair pair)
-        throws StorageSystemException {
+    private void reject(StorageSystem systemOfCopy, SnapshotCopyPair pair) throws StorageException {
       applier.applyOrThrow(systemOfCopy, pair.markDiverged(true));
       warnings.add(
           ("%s or its copy %s was modified, so that copy is marked as diverged and was not"
@@ -453,7 +451,7 @@ public final class SnapshotCopier {
       SnapshotCopyPreview proposal,
       Inventory sourceInventory,
       Inventory targetInventory)
-      throws StorageSystemException {
+      throws StorageException {
     var kept = proposal.resumable().map(Volume::uuid);
     for (var copy : incompleteCopies(proposal.snapshot(), request.pool(), targetInventory)) {
       boolean isUnresumable =
@@ -477,7 +475,7 @@ public final class SnapshotCopier {
             new NotFound("%s no longer has pool %s".formatted(targetInventory.system(), pool)));
   }
 
-  private String begin(Change.BeginCopy change) throws StorageSystemException {
+  private String begin(Change.BeginCopy change) throws StorageException {
     return applier.applyOrThrow(target, change).volumes().stream()
         .filter(created -> !created.equals(change.base()))
         .findFirst()
@@ -499,8 +497,7 @@ public final class SnapshotCopier {
   }
 
   /// A clone of the base has the base's size, which may be too small.
-  private void extendIfNeeded(String copy, SnapshotCopyPreview proposal)
-      throws StorageSystemException {
+  private void extendIfNeeded(String copy, SnapshotCopyPreview proposal) throws StorageException {
     long currentBytes =
         proposal
             .resumable()
@@ -514,7 +511,7 @@ public final class SnapshotCopier {
     }
   }
 
-  private void hold(Volume snapshot, String holder) throws StorageSystemException {
+  private void hold(Volume snapshot, String holder) throws StorageException {
     var tag = VolumeTags.hold(holder);
     if (!snapshot.tags().contains(tag) && !snapshot.tags().contains(VolumeTags.SALVAGED)) {
       changeHold(
@@ -526,7 +523,7 @@ public final class SnapshotCopier {
   /// Releases the holds on older snapshots. A newer one that was copied first stays held as the
   /// base.
   private void releaseOlderHolds(SnapshotCopyRequest request, Inventory sourceInventory)
-      throws StorageSystemException {
+      throws StorageException {
     var copied =
         sourceInventory
             .volume(request.snapshot())
@@ -544,10 +541,10 @@ public final class SnapshotCopier {
 
   /// A read-only or full pool may be unable to store a hold. That must not prevent the rescue of
   /// its data: without the hold, at worst the next copy is a full one.
-  private void changeHold(Volume snapshot, Change.SetTags change) throws StorageSystemException {
+  private void changeHold(Volume snapshot, Change.SetTags change) throws StorageException {
     try {
       applier.applyOrThrow(source, change);
-    } catch (Refused | StorageSystemException.OutOfSpace refusal) {
+    } catch (Refused | StorageException.OutOfSpace refusal) {
       if (source
           .basicInventory()
           .pool(snapshot.pool())

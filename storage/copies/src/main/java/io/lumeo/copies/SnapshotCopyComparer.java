@@ -1,8 +1,8 @@
 package io.lumeo.copies;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,9 +24,9 @@ public record SnapshotCopyComparer(
   /// @param origin the uuid of the volume
   /// @param pool the uuid of the target pool
   /// @return no result for a copy whose source snapshot has been deleted
-  /// @throws StorageSystemException.Cancelled if `progress` asks to stop
+  /// @throws StorageException.Cancelled if `progress` asks to stop
   public List<Result> compare(String origin, String pool, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var verifier = new SnapshotCopyVerifier(source, target, progress);
     var pairs =
         SnapshotCopyPair.allOf(origin, pool, source.basicInventory(), target.basicInventory())

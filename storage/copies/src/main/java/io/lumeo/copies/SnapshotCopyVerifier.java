@@ -3,11 +3,11 @@ package io.lumeo.copies;
 import static io.lumeo.storage.content.VolumeRange.subtract;
 import static io.lumeo.storage.content.VolumeRange.union;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
@@ -33,15 +33,14 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   ///
   /// @param equal a pair of the same volume that is known to be equal; without one, all data is
   ///   read
-  boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> equal)
-      throws StorageSystemException {
+  boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> equal) throws StorageException {
     return matches(pair, equal, List.of());
   }
 
   /// @param unmodified further ranges that are known to be equal
   private boolean matches(
       SnapshotCopyPair pair, Optional<SnapshotCopyPair> base, List<VolumeRange> unmodified)
-      throws StorageSystemException {
+      throws StorageException {
     var snapshot = pair.snapshot();
     var copy = pair.copy();
     if (!sizesMatch(pair)) {
@@ -69,7 +68,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   }
 
   /// A copy may be rounded up by less than one allocation unit of its pool or volume group.
-  private boolean sizesMatch(SnapshotCopyPair pair) throws StorageSystemException {
+  private boolean sizesMatch(SnapshotCopyPair pair) throws StorageException {
     long excessBytes = pair.copy().sizeBytes() - pair.snapshot().sizeBytes();
     if (excessBytes <= 0) {
       return excessBytes == 0;
@@ -81,10 +80,10 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   }
 
   private SnapshotDelta changesOf(Volume copy, Optional<SnapshotCopyPair> base)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return target.delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null));
-    } catch (StorageSystemException.Refused _) {
+    } catch (StorageException.Refused _) {
       // LVM refuses while its metadata is nearly full. Reading everything gives the same result.
       return new SnapshotDelta(List.of(new VolumeRange(0, copy.sizeBytes())), List.of());
     }
@@ -92,7 +91,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
 
   /// Whether a pair that was equal when the copy was completed still is. Finds every write and
   /// discard on either side, but not damage below the storage system.
-  boolean stillMatches(SnapshotCopyPair pair) throws StorageSystemException {
+  boolean stillMatches(SnapshotCopyPair pair) throws StorageException {
     var onSource = source.unmodifiedExtents(pair.snapshot().uuid());
     var onTarget = target.unmodifiedExtents(pair.copy().uuid());
     var recorded = VolumeTags.fingerprintIn(pair.copy().tags());
@@ -110,7 +109,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   /// A checksum of a sealed copy with which [#stillMatches] need not read an immutable source
   /// again. Ceph would stream a whole image for a few ranges. Empty unless only the copy can be
   /// modified.
-  Optional<String> fingerprint(SnapshotCopyPair pair) throws StorageSystemException {
+  Optional<String> fingerprint(SnapshotCopyPair pair) throws StorageException {
     if (!covers(source.unmodifiedExtents(pair.snapshot().uuid()), pair.snapshot())) {
       return Optional.empty();
     }
@@ -122,7 +121,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
 
   /// Unmodified ranges can only shrink, so their total length identifies them.
   private String fingerprint(SnapshotCopyPair pair, List<VolumeRange> unmodified)
-      throws StorageSystemException {
+      throws StorageException {
     var copy = pair.copy();
     var digest = Sha256.newDigest();
     digest.update(
@@ -151,7 +150,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   /// Both volumes are read at the same time.
   private boolean checksumsMatch(
       StorageSystem system, Volume reference, Volume copy, List<VolumeRange> ranges)
-      throws StorageSystemException {
+      throws StorageException {
     long total = VolumeRange.totalBytes(ranges);
     long done = 0;
     for (var batch : VolumeRange.batches(ranges)) {
@@ -173,24 +172,23 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
     return true;
   }
 
-  private static byte[] await(Future<byte[]> checksum) throws StorageSystemException {
+  private static byte[] await(Future<byte[]> checksum) throws StorageException {
     try {
       return checksum.get();
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof StorageSystemException failure) {
+      if (e.getCause() instanceof StorageException failure) {
         throw failure;
       }
       throw new IllegalStateException(e.getCause());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageSystemException.Cancelled(
-          "the copy was interrupted; the next attempt resumes it");
+      throw new StorageException.Cancelled("the copy was interrupted; the next attempt resumes it");
     }
   }
 
-  private void checkNotCancelled(Volume copy) throws StorageSystemException.Cancelled {
+  private void checkNotCancelled(Volume copy) throws StorageException.Cancelled {
     if (progress.isCancelled()) {
-      throw new StorageSystemException.Cancelled(
+      throw new StorageException.Cancelled(
           "the comparison of %s with its source was cancelled; run the command again"
               .formatted(copy.name()));
     }

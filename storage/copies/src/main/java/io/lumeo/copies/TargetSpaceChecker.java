@@ -1,11 +1,11 @@
 package io.lumeo.copies;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
@@ -22,7 +22,7 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   /// so a shortage is confirmed with a fresh inventory.
   ///
   /// @throws OutOfSpace if the extents do not fit
-  public void check(List<VolumeRange> extents) throws StorageSystemException {
+  public void check(List<VolumeRange> extents) throws StorageException {
     if (requiredBytes(extents) > pool.dataCapacity().freeBytes()) {
       check(extents, system.inventory().pool(pool.uuid()).orElse(pool).dataCapacity());
     }
@@ -31,7 +31,7 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   /// Checks the extents against the current free space.
   ///
   /// @throws OutOfSpace if they do not fit
-  public void checkNow(List<VolumeRange> extents) throws StorageSystemException {
+  public void checkNow(List<VolumeRange> extents) throws StorageException {
     check(extents, currentPool().dataCapacity());
   }
 
@@ -41,24 +41,24 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   /// @param isResumable whether another attempt can succeed
   public void cleanUp(
       String copy,
-      StorageSystemException failure,
+      StorageException failure,
       boolean isResumable,
       SnapshotCopier.ChangeApplier applier) {
     try {
       if (!isResumable || failure instanceof OutOfSpace || isNearlyFull()) {
         applier.applyOrThrow(system, new Change.Purge(copy));
       }
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       failure.addSuppressed(e);
     }
   }
 
-  private boolean isNearlyFull() throws StorageSystemException {
+  private boolean isNearlyFull() throws StorageException {
     var data = currentPool().dataCapacity();
     return data.freeBytes() < data.sizeBytes() / 20;
   }
 
-  private Pool currentPool() throws StorageSystemException {
+  private Pool currentPool() throws StorageException {
     return system.usage().stream()
         .filter(sample -> sample.uuid().equals(pool.uuid()))
         .map(sample -> sample.applyTo(pool))

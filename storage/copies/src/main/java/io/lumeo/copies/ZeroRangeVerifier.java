@@ -1,7 +1,7 @@
 package io.lumeo.copies;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -16,9 +16,9 @@ public final class ZeroRangeVerifier {
   /// Whether these ranges of a volume contain only zeroes.
   ///
   /// @param ranges sector-aligned and in ascending order
-  /// @throws StorageSystemException if the volume cannot be read
+  /// @throws StorageException if the volume cannot be read
   public static boolean readsAsZeroes(StorageSystem system, String volume, List<VolumeRange> ranges)
-      throws StorageSystemException {
+      throws StorageException {
     for (var batch : VolumeRange.batches(ranges)) {
       try (var parts = system.open(volume, batch, false)) {
         var zeroes = ByteBuffer.allocate(VolumeRangeChannel.MAX_IO_BYTES);

@@ -3,14 +3,14 @@ package io.lumeo.copies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
@@ -64,14 +64,13 @@ class SnapshotCopierTest {
     here.overwrite(home, new VolumeRange(0, MIB));
   }
 
-  private Volume snapshot(String name) throws StorageSystemException {
+  private Volume snapshot(String name) throws StorageException {
     now = now.plus(Duration.ofHours(1));
     change(here, new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>()));
     return here.contents().volume("vg/" + name).orElseThrow();
   }
 
-  private static void change(InMemoryStorageSystem system, Change change)
-      throws StorageSystemException {
+  private static void change(InMemoryStorageSystem system, Change change) throws StorageException {
     system.apply(system.plan(change), ProgressMonitor.none());
   }
 
@@ -81,7 +80,7 @@ class SnapshotCopierTest {
         snapshot.uuid(), pool, "home-" + snapshot.name(), new TreeSet<>(), "there");
   }
 
-  private SnapshotCopyResult copy(Volume snapshot) throws StorageSystemException {
+  private SnapshotCopyResult copy(Volume snapshot) throws StorageException {
     return copier.copy(request(snapshot), ProgressMonitor.none());
   }
 
@@ -93,7 +92,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void transfersOnlyTheDelta() throws StorageSystemException {
+  void transfersOnlyTheDelta() throws StorageException {
     var monday = snapshot("monday");
     var first = copy(monday);
     assertThat(first.base()).isEmpty();
@@ -116,7 +115,7 @@ class SnapshotCopierTest {
 
   /// After a manual copy of an older snapshot, the next copy still uses the newest as its base.
   @Test
-  void copyingAnOlderSnapshotKeepsTheNewestAsBase() throws StorageSystemException {
+  void copyingAnOlderSnapshotKeepsTheNewestAsBase() throws StorageException {
     var monday = snapshot("monday");
     var tuesday = snapshot("tuesday");
     copy(tuesday);
@@ -125,7 +124,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void resumesAnInterruptedCopy() throws StorageSystemException {
+  void resumesAnInterruptedCopy() throws StorageException {
     copy(snapshot("monday"));
     here.overwrite(home, new VolumeRange(0, 8 * MIB));
     var tuesday = snapshot("tuesday");
@@ -155,7 +154,7 @@ class SnapshotCopierTest {
 
   /// The snapshot being copied and its base are deleted during the interruption.
   @Test
-  void removesUnresumableCopies() throws StorageSystemException {
+  void removesUnresumableCopies() throws StorageException {
     var tuesday = snapshot("tuesday");
     change(
         there,
@@ -166,7 +165,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void rejectsACopyThatDoesNotFit() throws StorageSystemException {
+  void rejectsACopyThatDoesNotFit() throws StorageException {
     here.overwrite(home, new VolumeRange(0, 2 * GIB));
     var large = snapshot("large");
     assertThatThrownBy(() -> copy(large))
@@ -178,7 +177,7 @@ class SnapshotCopierTest {
 
   /// The copy fit when it started, but a full pool would stop all of its volumes.
   @Test
-  void stopsBeforeAConcurrentlyFilledPoolIsFull() throws StorageSystemException {
+  void stopsBeforeAConcurrentlyFilledPoolIsFull() throws StorageException {
     here.overwrite(home, new VolumeRange(0, 8 * MIB));
     var large = snapshot("large");
     var stopped =
@@ -203,7 +202,7 @@ class SnapshotCopierTest {
 
   /// Later writes would be missing from its copy and from every delta based on it.
   @Test
-  void aSnapshotThatCanBeWrittenToIsNotCopied() throws StorageSystemException {
+  void aSnapshotThatCanBeWrittenToIsNotCopied() throws StorageException {
     change(here, new Change.CreateSnapshot(home, "own", null, false, false, new TreeSet<>()));
     var own = here.contents().volume("vg/own").orElseThrow();
     assertThatThrownBy(() -> copy(own))
@@ -213,7 +212,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aWritableSnapshotIsNotUsedAsBase() throws StorageSystemException {
+  void aWritableSnapshotIsNotUsedAsBase() throws StorageException {
     var monday = snapshot("monday");
     var first = copy(monday);
     there.setReadOnly(first.volume(), false);
@@ -231,7 +230,7 @@ class SnapshotCopierTest {
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
   void aModifiedBaseIsReportedAndNotUsed(boolean onTarget, boolean byDiscard)
-      throws StorageSystemException {
+      throws StorageException {
     copy(snapshot("sunday"));
     var monday = snapshot("monday");
     var base = copy(monday);
@@ -255,7 +254,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aModifiedCopyIsNotReportedAsUnchanged() throws StorageSystemException {
+  void aModifiedCopyIsNotReportedAsUnchanged() throws StorageException {
     var monday = snapshot("monday");
     there.overwrite(copy(monday).volume(), new VolumeRange(5 * MIB, 64 * KIB));
 
@@ -266,7 +265,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void anIncompleteCopyThatWasExtendedStartsOver() throws StorageSystemException {
+  void anIncompleteCopyThatWasExtendedStartsOver() throws StorageException {
     var monday = snapshot("monday");
     change(
         there,
@@ -286,13 +285,13 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aTargetThatCannotCompareItsMappingsIsReadInFull() throws StorageSystemException {
+  void aTargetThatCannotCompareItsMappingsIsReadInFull() throws StorageException {
     home = here.thinVolume("thin", "small", 2 * MIB);
     copy(snapshot("monday"));
     var refusing =
         new ForwardingStorageSystem(there) {
           @Override
-          public SnapshotDelta delta(String snapshot, String base) throws StorageSystemException {
+          public SnapshotDelta delta(String snapshot, String base) throws StorageException {
             throw new Refused("the metadata is nearly full");
           }
         };
@@ -307,7 +306,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aWriteDuringTheTransferFailsTheCopy() throws StorageSystemException {
+  void aWriteDuringTheTransferFailsTheCopy() throws StorageException {
     var monday = snapshot("monday");
     copier =
         new SnapshotCopier(
@@ -326,7 +325,7 @@ class SnapshotCopierTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anIncompleteCopyThatWasWrittenToStartsOver(boolean sealed) throws StorageSystemException {
+  void anIncompleteCopyThatWasWrittenToStartsOver(boolean sealed) throws StorageException {
     var monday = snapshot("monday");
     var left = incompleteCopy(monday, 10 * GIB);
     there.overwrite(left, new VolumeRange(5 * MIB, 64 * KIB));
@@ -342,7 +341,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aCopyOfAPolicyStartsOverUnderTheNameInItsTags() throws StorageSystemException {
+  void aCopyOfAPolicyStartsOverUnderTheNameInItsTags() throws StorageException {
     var monday = snapshot("monday");
     there.overwrite(incompleteCopy(monday, 10 * GIB), new VolumeRange(5 * MIB, 64 * KIB));
     var tags = new TreeSet<>(List.of("lumeo.policy=p", "lumeo.name=home-monday"));
@@ -356,7 +355,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void copyWithRoundedUpSizeStillMatchesWhenCopiedBack() throws StorageSystemException {
+  void copyWithRoundedUpSizeStillMatchesWhenCopiedBack() throws StorageException {
     var monday = snapshot("monday");
     incompleteCopy(monday, 10 * GIB + 2 * MIB);
     var back =
@@ -371,7 +370,7 @@ class SnapshotCopierTest {
     assertThat(copied.volume()).isEqualTo(monday.uuid());
   }
 
-  private String incompleteCopy(Volume snapshot, long sizeBytes) throws StorageSystemException {
+  private String incompleteCopy(Volume snapshot, long sizeBytes) throws StorageException {
     var begin =
         new Change.BeginCopy(
             request(snapshot).pool(),
@@ -386,7 +385,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void theFingerprintOfACopyNoticesAWriteInPlace() throws StorageSystemException {
+  void theFingerprintOfACopyNoticesAWriteInPlace() throws StorageException {
     home = here.thinVolume("thin", "full", MIB);
     here.overwrite(home, new VolumeRange(0, MIB));
     var monday = snapshot("monday");
@@ -401,7 +400,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aFullComparisonFindsDiskDamageAndTheNextCopyAvoidsIt() throws StorageSystemException {
+  void aFullComparisonFindsDiskDamageAndTheNextCopyAvoidsIt() throws StorageException {
     copy(snapshot("sunday"));
     var monday = snapshot("monday");
     there.corrupt(copy(monday).volume(), 0);
@@ -414,14 +413,13 @@ class SnapshotCopierTest {
     assertThat(copy(snapshot("tuesday")).base()).contains("sunday");
   }
 
-  private static PlanOutcome apply(StorageSystem system, Change change)
-      throws StorageSystemException {
+  private static PlanOutcome apply(StorageSystem system, Change change) throws StorageException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   /// The requested name is taken.
   @Test
-  void aRejectedCopyLeavesNoHold() throws StorageSystemException {
+  void aRejectedCopyLeavesNoHold() throws StorageException {
     var monday = snapshot("monday");
     copy(monday);
     var tuesday = snapshot("tuesday");
@@ -444,7 +442,7 @@ class SnapshotCopierTest {
 
   /// A copy that is marked complete is correct, whichever side fails.
   @SeededTest(seeds = 3, nightly = 10)
-  void completedCopiesAreCorrectUnderFaults(Random random) throws StorageSystemException {
+  void completedCopiesAreCorrectUnderFaults(Random random) throws StorageException {
     for (int day = 0; day < 6; day++) {
       here.overwrite(
           home, new VolumeRange(random.nextInt(12) * 64 * KIB, (1 + random.nextInt(3)) * 64 * KIB));
@@ -476,7 +474,7 @@ class SnapshotCopierTest {
       try {
         copy(snapshot);
         isThere = true;
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         isThere = random.nextInt(4) == 0; // or the copy is not retried
       }
     }

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
@@ -40,14 +41,14 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   public interface Operation<T> {
     /// Performs the call on `system`.
     ///
-    /// @throws StorageSystemException if the call fails
-    T apply(StorageSystem system) throws StorageSystemException;
+    /// @throws StorageException if the call fails
+    T apply(StorageSystem system) throws StorageException;
   }
 
   /// Passes a call on to the delegate. A subclass may choose another system for each call.
   ///
-  /// @throws StorageSystemException if the call fails
-  protected <T> T forward(Operation<T> operation) throws StorageSystemException {
+  /// @throws StorageException if the call fails
+  protected <T> T forward(Operation<T> operation) throws StorageException {
     return operation.apply(system);
   }
 
@@ -57,7 +58,7 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return forward(target -> target.inventory());
   }
 
@@ -67,18 +68,18 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Inventory basicInventory() throws StorageSystemException {
+  public Inventory basicInventory() throws StorageException {
     return forward(target -> target.basicInventory());
   }
 
   @Override
-  public Inventory lastInventory() throws StorageSystemException {
+  public Inventory lastInventory() throws StorageException {
     return forward(target -> target.lastInventory());
   }
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> target.diagnose(advisors));
   }
 
@@ -88,49 +89,49 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageException {
     return forward(target -> target.details(uuid));
   }
 
   @Override
-  public boolean isInUse(String volume) throws StorageSystemException {
+  public boolean isInUse(String volume) throws StorageException {
     return forward(target -> target.isInUse(volume));
   }
 
   @Override
-  public boolean isExpiryPaused() throws StorageSystemException {
+  public boolean isExpiryPaused() throws StorageException {
     return forward(StorageSystem::isExpiryPaused);
   }
 
   @Override
-  public List<UsageSample> usage() throws StorageSystemException {
+  public List<UsageSample> usage() throws StorageException {
     return forward(target -> target.usage());
   }
 
   @Override
-  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+  public IoSample ioCounters(Inventory seen) throws StorageException {
     return forward(target -> target.ioCounters(seen));
   }
 
   @Override
-  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return forward(target -> target.snapshotSpace(pool));
   }
 
   @Override
   public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> target.freedBytes(sets, progress));
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> target.exclusiveBytes(volumes, progress));
   }
 
   @Override
-  public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
+  public SpaceUsageExplanation explain(String volume) throws StorageException {
     return forward(target -> target.explain(volume));
   }
 
@@ -140,35 +141,35 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     return forward(target -> target.delta(snapshot, base));
   }
 
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> target.delta(snapshot, base, begin, limit));
   }
 
   @Override
-  public int sectorBytes(String pool) throws StorageSystemException {
+  public int sectorBytes(String pool) throws StorageException {
     return forward(target -> target.sectorBytes(pool));
   }
 
   @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     return forward(target -> target.unmodifiedExtents(snapshot));
   }
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> target.open(volume, parts, writable));
   }
 
   @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
+      throws StorageException {
     forward(target -> {
       target.mappings(volume, range, visitor);
       return true;
@@ -177,34 +178,34 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
 
   @Override
   public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> target.checksums(volume, ranges, unitBytes));
   }
 
   @Override
   public List<String> checksums(
       String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> target.checksums(volume, ranges, unitBytes, onRead));
   }
 
   @Override
-  public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+  public boolean repair(String volume, DataRepair repair) throws StorageException {
     return forward(target -> target.repair(volume, repair));
   }
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     return forward(target -> target.plan(change));
   }
 
   @Override
-  public Plan planFromCachedState(Change change) throws StorageSystemException {
+  public Plan planFromCachedState(Change change) throws StorageException {
     return forward(target -> target.planFromCachedState(change));
   }
 
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     return forward(target -> target.preview(change));
   }
 
@@ -214,35 +215,33 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     return forward(target -> target.apply(plan, progress));
   }
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
     return forward(target -> target.unfinishedPlans());
   }
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
     return forward(target -> target.unfinishedPlans(seen));
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
     return forward(target -> target.resume(plan, progress));
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
     return forward(target -> target.undo(plan, progress));
   }
 
   @Override
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     return forward(target -> target.inspect(request, progress));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -44,21 +45,21 @@ public interface StorageDriver {
   /// @param name its name in the configuration
   /// @param options the configured values of its [#options]
   /// @param state the directory of journals and locks
-  /// @throws StorageSystemException if the options are invalid
+  /// @throws StorageException if the options are invalid
   StorageSystem open(String name, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageSystemException;
+      throws StorageException;
 
   /// Creates the system with an inspector, which a driver needs if it cannot read file systems
   /// itself.
   ///
-  /// @throws StorageSystemException if the options are invalid
+  /// @throws StorageException if the options are invalid
   default StorageSystem open(
       String name,
       Map<String, String> options,
       Path state,
       InstantSource clock,
       VolumeFileSystemInspector inspector)
-      throws StorageSystemException {
+      throws StorageException {
     return open(name, options, state, clock);
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
@@ -44,8 +45,8 @@ public interface StorageSystem {
   /// Reads a consistent inventory of all pools, volumes and devices. As expensive as the system's
   /// own report.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  Inventory inventory() throws StorageSystemException;
+  /// @throws StorageException if the system cannot be queried
+  Inventory inventory() throws StorageException;
 
   /// Whether [#inventory] is cheap enough to call for every request instead of caching it.
   default boolean isInventoryCheap() {
@@ -55,25 +56,25 @@ public interface StorageSystem {
   /// Like [#inventory], but without probing the volumes' content. Sufficient to resolve names, and
   /// cheaper on some systems.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  default Inventory basicInventory() throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default Inventory basicInventory() throws StorageException {
     return inventory();
   }
 
   /// Like [#basicInventory], but a system with a server may answer from that server's last poll.
   /// Such an answer does not wait for a change that hangs in a disk.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  default Inventory lastInventory() throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default Inventory lastInventory() throws StorageException {
     return basicInventory();
   }
 
   /// Runs the driver's own health checks. Read-only, but more expensive than [#inventory].
   ///
   /// @param advisors creates the advisor for the checked inventory
-  /// @throws StorageSystemException if the system cannot be queried
+  /// @throws StorageException if the system cannot be queried
   default HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     return new HealthCheckResult(inventory(), List.of());
   }
 
@@ -87,8 +88,8 @@ public interface StorageSystem {
 
   /// The driver-specific properties of a pool or volume, as JSON fields for display.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  default Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default Map<String, @Nullable Object> details(String uuid) throws StorageException {
     return Map.of();
   }
 
@@ -96,8 +97,8 @@ public interface StorageSystem {
   /// every client overrides this.
   ///
   /// @param volume the volume's UUID
-  /// @throws StorageSystemException if the system cannot be queried
-  default boolean isInUse(String volume) throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default boolean isInUse(String volume) throws StorageException {
     var now = basicInventory();
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
   }
@@ -105,23 +106,23 @@ public interface StorageSystem {
   /// Whether scheduled retention and the trash must delete nothing, because the system's metadata
   /// was restored and may lack later holds.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  default boolean isExpiryPaused() throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default boolean isExpiryPaused() throws StorageException {
     return false;
   }
 
   /// Samples the usage of all pools and volumes without taking the system's locks. Cheap enough to
   /// poll every few seconds.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  List<UsageSample> usage() throws StorageSystemException;
+  /// @throws StorageException if the system cannot be queried
+  List<UsageSample> usage() throws StorageException;
 
   /// Reads the I/O counters that the system keeps for its volumes, pools and disks. The kernel's
   /// counters of a system whose volumes are block devices are not among them.
   ///
   /// @param seen a recent inventory; the result may have other volumes too
-  /// @throws StorageSystemException if the system cannot be queried
-  default IoSample ioCounters(Inventory seen) throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default IoSample ioCounters(Inventory seen) throws StorageException {
     return IoSample.EMPTY;
   }
 
@@ -130,8 +131,8 @@ public interface StorageSystem {
   ///
   /// @param pool the pool's UUID
   /// @return an empty list if the system cannot measure it
-  /// @throws StorageSystemException if the mappings cannot be read
-  default List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  /// @throws StorageException if the mappings cannot be read
+  default List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return List.of();
   }
 
@@ -141,9 +142,9 @@ public interface StorageSystem {
   ///
   /// @param volumes their UUIDs
   /// @return bytes by UUID, omitting volumes that no longer exist or cannot be measured
-  /// @throws StorageSystemException.Cancelled if `progress` is cancelled
+  /// @throws StorageException.Cancelled if `progress` is cancelled
   default Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return Map.of();
   }
 
@@ -153,18 +154,18 @@ public interface StorageSystem {
   ///
   /// @param sets disjoint, non-empty sets of UUIDs, by any key
   /// @return bytes by key, omitting sets that cannot be measured or have a missing member
-  /// @throws StorageSystemException if the mappings cannot be read or `progress` is cancelled
+  /// @throws StorageException if the mappings cannot be read or `progress` is cancelled
   default Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return Map.of();
   }
 
   /// Breaks down the space usage of a volume or snapshot. Read-only.
   ///
   /// @param volume its UUID
-  /// @throws StorageSystemException.Unsupported unless it has [StorageCapability#EXPLAIN]
-  default SpaceUsageExplanation explain(String volume) throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
+  /// @throws StorageException.Unsupported unless it has [StorageCapability#EXPLAIN]
+  default SpaceUsageExplanation explain(String volume) throws StorageException {
+    throw new StorageException.Unsupported(
         "%s cannot explain a volume's space usage".formatted(name()),
         RemedyAction.SHOW_VOLUME
             .of()
@@ -182,19 +183,18 @@ public interface StorageSystem {
   ///
   /// @param snapshot its UUID
   /// @param base the other snapshot's UUID, or null to compare with an empty volume
-  /// @throws StorageSystemException.Unsupported if the system cannot compute it, as for a classic
+  /// @throws StorageException.Unsupported if the system cannot compute it, as for a classic
   ///   snapshot
-  default SnapshotDelta delta(String snapshot, @Nullable String base)
-      throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
+  default SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
+    throw new StorageException.Unsupported(
         "%s cannot list the changes between snapshots".formatted(name()));
   }
 
   /// One page of [#delta]: its first `limit` extents that end after byte `begin`.
   ///
-  /// @throws StorageSystemException.Unsupported if the system cannot compute the delta
+  /// @throws StorageException.Unsupported if the system cannot compute the delta
   default SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageSystemException {
+      throws StorageException {
     var all = delta(snapshot, base);
     var page =
         Stream.concat(all.written().stream(), all.emptied().stream())
@@ -214,16 +214,16 @@ public interface StorageSystem {
   ///
   /// @param snapshot its UUID
   /// @return disjoint ranges in ascending order
-  /// @throws StorageSystemException if the system cannot be queried
-  default List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     return List.of();
   }
 
   /// The logical sector size of a pool's volumes, in bytes.
   ///
   /// @param pool its uuid
-  /// @throws StorageSystemException if the system cannot be queried
-  default int sectorBytes(String pool) throws StorageSystemException {
+  /// @throws StorageException if the system cannot be queried
+  default int sectorBytes(String pool) throws StorageException {
     return UnitFormat.SECTOR_BYTES;
   }
 
@@ -233,20 +233,20 @@ public interface StorageSystem {
   /// @param volume its UUID
   /// @param extents ascending, disjoint and aligned to 512 bytes
   /// @param writable allowed only for a volume created by [Change.BeginCopy]
-  /// @throws StorageSystemException.Unsupported if the system gives no access to volume data
-  /// @throws StorageSystemException.Refused if write access is requested for any other volume
+  /// @throws StorageException.Unsupported if the system gives no access to volume data
+  /// @throws StorageException.Refused if write access is requested for any other volume
   default VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
-      throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
+      throws StorageException {
+    throw new StorageException.Unsupported(
         "%s does not support direct access to volume data".formatted(name()));
   }
 
   /// Visits the mappings of a thin volume or snapshot that overlap a range, in any order.
   ///
-  /// @throws StorageSystemException.Unsupported unless its pool has [StorageCapability#SCRUB]
+  /// @throws StorageException.Unsupported unless its pool has [StorageCapability#SCRUB]
   default void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
+      throws StorageException {
+    throw new StorageException.Unsupported(
         "%s cannot list the mappings of a volume".formatted(name()));
   }
 
@@ -255,20 +255,20 @@ public interface StorageSystem {
   /// @param ranges as for [#open]
   /// @return a checksum for each of their [units][io.lumeo.storage.content.DataChecksums#units]; a
   ///   read error yields [io.lumeo.storage.content.DataChecksums#UNREADABLE]
-  /// @throws StorageSystemException.Unsupported unless its pool has [StorageCapability#SCRUB]
+  /// @throws StorageException.Unsupported unless its pool has [StorageCapability#SCRUB]
   default List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-      throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
+      throws StorageException {
+    throw new StorageException.Unsupported(
         "%s cannot compute the checksums of a volume".formatted(name()));
   }
 
   /// Like [#checksums(String, List, int)], and passes the number of bytes read to `onRead`: for
   /// each unit if the driver can, and otherwise at the end.
   ///
-  /// @throws StorageSystemException if the volume cannot be accessed
+  /// @throws StorageException if the volume cannot be accessed
   default List<String> checksums(
       String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
-      throws StorageSystemException {
+      throws StorageException {
     var checksums = checksums(volume, ranges, unitBytes);
     onRead.accept(VolumeRange.totalBytes(ranges));
     return checksums;
@@ -278,32 +278,31 @@ public interface StorageSystem {
   /// return.
   ///
   /// @return false, with no effect, if the conditions of the repair do not hold
-  /// @throws StorageSystemException.Unsupported unless its pool has [StorageCapability#REPAIR_DATA]
-  default boolean repair(String volume, DataRepair repair) throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
-        "%s cannot repair data in place".formatted(name()));
+  /// @throws StorageException.Unsupported unless its pool has [StorageCapability#REPAIR_DATA]
+  default boolean repair(String volume, DataRepair repair) throws StorageException {
+    throw new StorageException.Unsupported("%s cannot repair data in place".formatted(name()));
   }
 
   /// Plans a change without applying it.
   ///
-  /// @throws StorageSystemException.Refused if a safety check rejects it
-  /// @throws StorageSystemException.NotFound if an object that it names does not exist
-  Plan plan(Change change) throws StorageSystemException;
+  /// @throws StorageException.Refused if a safety check rejects it
+  /// @throws StorageException.NotFound if an object that it names does not exist
+  Plan plan(Change change) throws StorageException;
 
   /// Like [#plan], but may use the state cached by a query or change that has just completed.
   /// [#apply] always rereads the state.
   ///
-  /// @throws StorageSystemException if the change is rejected or names a missing object
-  default Plan planFromCachedState(Change change) throws StorageSystemException {
+  /// @throws StorageException if the change is rejected or names a missing object
+  default Plan planFromCachedState(Change change) throws StorageException {
     return plan(change);
   }
 
   /// Plans a change against the last [#inventory], however old. It never contacts the system or
   /// blocks. The result is only advice: plan again before applying it.
   ///
-  /// @throws StorageSystemException.Unsupported if no inventory is cached
-  default Plan preview(Change change) throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
+  /// @throws StorageException.Unsupported if no inventory is cached
+  default Plan preview(Change change) throws StorageException {
+    throw new StorageException.Unsupported(
         "cannot preview the change: no inventory of %s is available".formatted(name()));
   }
 
@@ -314,41 +313,40 @@ public interface StorageSystem {
 
   /// Applies a plan, journaling each step for crash recovery.
   ///
-  /// @throws StorageSystemException.StalePlan if the pool has changed since the plan was created
-  /// @throws StorageSystemException.Busy if the volume must be idle but is in use
-  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException;
+  /// @throws StorageException.StalePlan if the pool has changed since the plan was created
+  /// @throws StorageException.Busy if the volume must be idle but is in use
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException;
 
   /// Lists the plans that this or an earlier process started but did not finish, oldest first.
   ///
-  /// @throws StorageSystemException if the journal or the system cannot be read
-  List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException;
+  /// @throws StorageException if the journal or the system cannot be read
+  List<UnfinishedPlan> unfinishedPlans() throws StorageException;
 
   /// Lists the unfinished plans, using a fresh inventory to avoid another query if there are none.
   ///
-  /// @throws StorageSystemException if the journal or the system cannot be read
-  default List<UnfinishedPlan> unfinishedPlans(Inventory inventory) throws StorageSystemException {
+  /// @throws StorageException if the journal or the system cannot be read
+  default List<UnfinishedPlan> unfinishedPlans(Inventory inventory) throws StorageException {
     return unfinishedPlans();
   }
 
   /// Resumes an interrupted plan, or rolls it back if it can no longer be finished.
   ///
-  /// @throws StorageSystemException if it can be neither finished nor rolled back
-  PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException;
+  /// @throws StorageException if it can be neither finished nor rolled back
+  PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException;
 
   /// Rolls back the completed steps of an interrupted plan.
   ///
-  /// @throws StorageSystemException.Refused if a step is irreversible; nothing is rolled back
-  /// @throws StorageSystemException.Unsupported if the system can only finish plans
-  default PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
-    throw new StorageSystemException.Unsupported(
+  /// @throws StorageException.Refused if a step is irreversible; nothing is rolled back
+  /// @throws StorageException.Unsupported if the system can only finish plans
+  default PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
+    throw new StorageException.Unsupported(
         "%s cannot roll back plans; finish plan %s instead".formatted(name(), plan.plan().id()));
   }
 
   /// Inspects a snapshot through a private, temporary clone or read-only view.
   ///
-  /// @throws StorageSystemException if the inspection cannot be run; failed checks are reported in
-  ///   the result
+  /// @throws StorageException if the inspection cannot be run; failed checks are reported in the
+  ///   result
   SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException;
+      throws StorageException;
 }

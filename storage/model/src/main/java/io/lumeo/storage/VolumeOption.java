@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
@@ -30,10 +31,9 @@ public record VolumeOption(
 
   /// Validates values against the known options.
   ///
-  /// @throws StorageSystemException.InvalidArgument if an option is unknown or a value is not
-  ///   allowed
+  /// @throws StorageException.InvalidArgument if an option is unknown or a value is not allowed
   public static void check(List<VolumeOption> known, Map<String, String> given)
-      throws StorageSystemException.InvalidArgument {
+      throws StorageException.InvalidArgument {
     for (var entry : given.entrySet()) {
       var option =
           known.stream()
@@ -41,7 +41,7 @@ public record VolumeOption(
               .findFirst()
               .orElseThrow(() -> unknown(entry.getKey(), known));
       if (!option.choices.isEmpty() && !option.choices.contains(entry.getValue())) {
-        throw new StorageSystemException.InvalidArgument(
+        throw new StorageException.InvalidArgument(
             "the option %s cannot be '%s'; expected one of: %s"
                 .formatted(
                     option.name,
@@ -53,8 +53,8 @@ public record VolumeOption(
 
   /// Validates a change for a driver without volume options.
   ///
-  /// @throws StorageSystemException.InvalidArgument if the change sets any option
-  public static void checkNone(Change change) throws StorageSystemException.InvalidArgument {
+  /// @throws StorageException.InvalidArgument if the change sets any option
+  public static void checkNone(Change change) throws StorageException.InvalidArgument {
     if (change instanceof Change.CreateVolume volume) {
       check(List.of(), volume.options());
     } else if (change instanceof Change.CreateClone clone) {
@@ -63,16 +63,15 @@ public record VolumeOption(
   }
 
   /// The error of a driver without volume options for a [Change.SetVolumeOptions].
-  public static StorageSystemException.Unsupported notChangeable() {
-    return new StorageSystemException.Unsupported(
+  public static StorageException.Unsupported notChangeable() {
+    return new StorageException.Unsupported(
         "this pool has no volume options to change; only the volumes of a cluster have their own replica counts");
   }
 
-  private static StorageSystemException.InvalidArgument unknown(
-      String name, List<VolumeOption> known) {
+  private static StorageException.InvalidArgument unknown(String name, List<VolumeOption> known) {
     var shown = HumanFormat.sanitize(name);
     var names = String.join(", ", known.stream().map(VolumeOption::name).toList());
-    return new StorageSystemException.InvalidArgument(
+    return new StorageException.InvalidArgument(
         known.isEmpty()
             ? "unknown option '%s'; this pool has no volume options".formatted(shown)
             : "unknown option '%s'; expected one of: %s".formatted(shown, names));

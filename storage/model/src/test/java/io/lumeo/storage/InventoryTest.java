@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.PoolTraits.SpaceSharing;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
@@ -59,7 +60,7 @@ public class InventoryTest {
   }
 
   @Test
-  void resolvesEveryNameFormAndPrintedAddress() throws StorageSystemException {
+  void resolvesEveryNameFormAndPrintedAddress() throws StorageException {
     var names = names(VOLUME, SNAPSHOT, ORPHAN);
     for (var name : List.of("v-1", "web", "vg0/web", "vg0/pool0/web", "/dev/vg0/web")) {
       assertThat(names.volume(name)).as(name).isEqualTo(VOLUME);
@@ -78,15 +79,15 @@ public class InventoryTest {
   void aNameThatIsNotFoundGetsAHint() {
     var names = names(VOLUME, SNAPSHOT, ORPHAN);
     assertThatThrownBy(() -> names.volume("wep"))
-        .isInstanceOf(StorageSystemException.NotFound.class)
+        .isInstanceOf(StorageException.NotFound.class)
         .hasMessage("volume wep does not exist on db1; did you mean db1:web?");
     assertThatThrownBy(() -> names.volume("web-daily")).hasMessageEndingWith("not a volume");
     assertThatThrownBy(() -> names.snapshot("web@web-old"))
-        .isInstanceOf(StorageSystemException.NotFound.class);
+        .isInstanceOf(StorageException.NotFound.class);
   }
 
   @Test
-  void theTrashIsSearchedOnlyOnRequestAndAmbiguityListsTheChoices() throws StorageSystemException {
+  void theTrashIsSearchedOnlyOnRequestAndAmbiguityListsTheChoices() throws StorageException {
     var tags = new TreeSet<>(Set.of(VolumeTags.trash("web")));
     var first = volume("t-1", "trash-1", Volume.Kind.THIN, null).withTags(tags);
     var second = volume("t-2", "trash-2", Volume.Kind.THIN, null).withTags(tags);
@@ -95,7 +96,7 @@ public class InventoryTest {
     assertThat(names(VOLUME, first).trashed("vg0/web")).isEqualTo(first);
     assertThatThrownBy(() -> names(first).volume("t-1")).hasMessageContaining("is in the trash");
     assertThatThrownBy(() -> names(first, second).trashed("web"))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageEndingWith("specify one of: db1:vg0/trash-1, db1:vg0/trash-2");
   }
 

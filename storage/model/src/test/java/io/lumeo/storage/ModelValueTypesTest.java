@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
@@ -116,22 +117,22 @@ class ModelValueTypesTest {
     var cause = new IllegalStateException("why");
     var failures =
         List.of(
-            new StorageSystemException.NotFound("m"),
-            new StorageSystemException.Refused("m"),
-            new StorageSystemException.StalePlan("m"),
-            new StorageSystemException.Busy("m"),
-            new StorageSystemException.OutOfSpace("m", 4096),
-            new StorageSystemException.CommandFailed("m"),
-            new StorageSystemException.CommandFailed("m", cause),
-            new StorageSystemException.TimedOut("m"),
-            new StorageSystemException.Unreachable("m"),
-            new StorageSystemException.Unreachable("m", cause),
-            new StorageSystemException.PartiallyApplied("m", cause),
-            new StorageSystemException.Unsupported("m"),
-            new StorageSystemException.Cancelled("m"));
+            new StorageException.NotFound("m"),
+            new StorageException.Refused("m"),
+            new StorageException.StalePlan("m"),
+            new StorageException.Busy("m"),
+            new StorageException.OutOfSpace("m", 4096),
+            new StorageException.CommandFailed("m"),
+            new StorageException.CommandFailed("m", cause),
+            new StorageException.TimedOut("m"),
+            new StorageException.Unavailable("m"),
+            new StorageException.Unavailable("m", cause),
+            new StorageException.PartiallyApplied("m", cause),
+            new StorageException.Unsupported("m"),
+            new StorageException.Cancelled("m"));
     assertThat(failures).allSatisfy(failure -> assertThat(failure).hasMessage("m"));
     assertThat(failures).filteredOn(failure -> cause.equals(failure.getCause())).hasSize(3);
-    assertThat(new StorageSystemException.OutOfSpace("m", 4096).missingBytes()).isEqualTo(4096);
+    assertThat(new StorageException.OutOfSpace("m", 4096).missingBytes()).isEqualTo(4096);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -28,7 +29,7 @@ class VolumeOptionTest {
   @Test
   void anInvalidValueListsTheChoices() {
     assertThatThrownBy(() -> VolumeOption.check(KNOWN, Map.of("thick", "yes")))
-        .isInstanceOf(StorageSystemException.InvalidArgument.class)
+        .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessage("the option thick cannot be 'yes'; expected one of: false, true");
   }
 

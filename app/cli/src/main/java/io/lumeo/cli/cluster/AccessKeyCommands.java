@@ -8,7 +8,6 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.service.cluster.AccessKeyService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -71,7 +70,7 @@ public final class AccessKeyCommands {
               paramLabel = "TIME",
               description = "Lifetime of the key (default: until revoked).")
           @Nullable Duration validFor)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var limits = Objects.requireNonNullElse(only, List.<String>of());
     var issued =
         new AccessKeyService(options.cluster(session, false)).create(name, role, limits, validFor);
@@ -85,7 +84,7 @@ public final class AccessKeyCommands {
   }
 
   @Command(name = "list", description = "List keys, without their secrets.")
-  void list(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+  void list(@Mixin ClusterOptions options) throws IOException {
     printer(options).list(new AccessKeyService(options.cluster(session, false)).list(), COLUMNS);
   }
 
@@ -98,7 +97,7 @@ public final class AccessKeyCommands {
   void confirm(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "KEY", description = "Key name or ID.") String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var key = new AccessKeyService(options.cluster(session, false)).confirm(name);
     printer(options).done("key '%s' confirmed".formatted(key.name()), key);
   }
@@ -111,7 +110,7 @@ public final class AccessKeyCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var key = new AccessKeyService(options.cluster(session, yes)).revoke(name);
     printer(options).done("key '%s' revoked".formatted(key.name()), key);
   }

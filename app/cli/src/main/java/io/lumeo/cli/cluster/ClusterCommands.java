@@ -1,5 +1,6 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter;
@@ -11,7 +12,6 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.cluster.SelectedCluster;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -69,7 +69,7 @@ public final class ClusterCommands {
   @Command(
       name = "status",
       description = "Show cluster health, capacity, nodes and repair progress.")
-  void status(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+  void status(@Mixin ClusterOptions options) throws IOException {
     var status = cluster(options).status();
     var printer = printer(options);
     printer.document(status, () -> ClusterStatusFormatter.status(status, printer));
@@ -77,7 +77,7 @@ public final class ClusterCommands {
   }
 
   @Command(name = "nodes", description = "List the masters, datanodes and gateways.")
-  void nodes(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+  void nodes(@Mixin ClusterOptions options) throws IOException {
     var status = cluster(options).status();
     if (status.stale()) {
       session.console().warn(status.healthReason());
@@ -88,7 +88,7 @@ public final class ClusterCommands {
   @Command(
       name = "tiers",
       description = "Show each disk's tier, the space of the performance tiers, and throttling.")
-  void tiers(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+  void tiers(@Mixin ClusterOptions options) throws IOException {
     var report = cluster(options).tiers();
     var printer = printer(options);
     printer.document(report, () -> TierReportFormatter.print(report, printer));
@@ -103,7 +103,7 @@ public final class ClusterCommands {
               paramLabel = "VOLUME",
               description = "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT].")
           StorageAddress volume)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var cluster = new ClusterService(options.cluster(session, false, volume));
     printer(options).list(cluster.extents(volume.path()), ClusterStatusFormatter.EXTENTS);
   }
@@ -132,7 +132,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var done =
         new ClusterRecoveryService(options.cluster(session, yes, volume)).salvage(volume, discard);
     var printer = printer(options);
@@ -159,7 +159,7 @@ public final class ClusterCommands {
               defaultValue = "1h",
               description = "Lifetime of the token (default: 1h).")
           Duration validFor)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var cluster = cluster(options);
     var token = cluster.createJoinToken(PeerIdentity.Role.valueOf(role.name()), validFor);
     printer(options).done(token, new TokenResult(token, role, validFor.toSeconds()));
@@ -176,7 +176,7 @@ public final class ClusterCommands {
       @Mixin WaitOptions options,
       @Parameters(paramLabel = "NODE", description = DATANODE) String node,
       @Option(names = "--stop", description = "End the maintenance.") boolean stop)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (stop) {
       changes(options).resume(node);
     } else {
@@ -192,7 +192,7 @@ public final class ClusterCommands {
               names = "--stop",
               description = "Stop decommissioning; replicas that have moved are not moved back.")
           boolean stop)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (stop) {
       changes(options).resume(node);
     } else {
@@ -207,7 +207,7 @@ public final class ClusterCommands {
               names = "--stop",
               description = "Stop rebalancing; replicas that have moved are not moved back.")
           boolean stop)
-      throws StorageSystemException, IOException {
+      throws IOException {
     changes(options).rebalance(!stop);
   }
 
@@ -224,7 +224,7 @@ public final class ClusterCommands {
               paramLabel = "SIZE",
               description = "Maximum bytes per second to each datanode; 0 for no limit.")
           @Nullable ByteSize limit)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (limit == null) {
       changes(options).repair();
       return;
@@ -249,13 +249,13 @@ public final class ClusterCommands {
               description = "Datanodes to scrub (default: all).")
           @Nullable List<String> nodes,
       @Option(names = "--stop", description = "Stop running scrubs.") boolean stop)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return changes(options)
         .scrub(nodes == null ? List.of() : nodes, stop ? ScrubAction.STOP : ScrubAction.START);
   }
 
   @Command(name = "scan", description = "Recalculate the space usage of all volumes now.")
-  void scan(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+  void scan(@Mixin ClusterOptions options) throws IOException {
     var space = cluster(options).scan().space();
     printer(options).done(ClusterStatusFormatter.space(space), space);
   }
@@ -271,7 +271,7 @@ public final class ClusterCommands {
   void addDisks(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "NODE", description = "The datanode.") String node)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var cluster = cluster(options);
     var disks = cluster.addDisks(node);
     if (!disks.changed().isEmpty()) {
@@ -304,7 +304,7 @@ public final class ClusterCommands {
           String address,
       @Parameters(paramLabel = "RAFT_ADDRESS", description = "HOST:PORT for Raft traffic.")
           String raftAddress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var cluster = cluster(options);
     var added = cluster.addMaster(node, address, raftAddress);
     printer(options).done(node + " is now a master", added);
@@ -324,7 +324,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     new ClusterService(options.cluster(session, yes)).remove(node);
     printer(options).done(node + " is removed", new RemoveResult(node));
   }
@@ -345,7 +345,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     new ClusterService(options.cluster(session, yes))
         .revoke(new PeerIdentity(PeerIdentity.Role.valueOf(role.name()), name));
     printer(options)
@@ -372,7 +372,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var approved =
         new ClusterService(options.cluster(session, yes))
             .approveRenewals(ids == null ? List.of() : ids);
@@ -396,7 +396,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var time = new ClusterService(options.cluster(session, yes)).acceptClock();
     printer(options)
         .done(
@@ -432,9 +432,9 @@ public final class ClusterCommands {
               description =
                   "With --keep: also expire the backups that another machine wrote there.")
           boolean adopt)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (adopt && keep == null) {
-      throw new StorageSystemException.InvalidArgument("--adopt requires --keep");
+      throw new StorageException.InvalidArgument("--adopt requires --keep");
     }
     recovery(options, false)
         .backUp(
@@ -466,7 +466,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var cluster = recovery(options, yes);
     var excluded = without == null ? List.<String>of() : without;
     if (!excluded.isEmpty()) {
@@ -494,10 +494,10 @@ public final class ClusterCommands {
               description =
                   "Snapshot to read from where the orphan extents have no data (default: zeroes).")
           @Nullable StorageAddress over)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var named = over == null || over.system().isEmpty() ? volume : over;
     if (!volume.system().isEmpty() && !volume.system().equals(named.system())) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "%s and %s name different systems; both must be in one cluster"
               .formatted(volume.quoted(), named.quoted()));
     }
@@ -541,14 +541,14 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var context = session.context(options.selector(), options.output(), dryRun, yes);
     var cluster = new ClusterRecoveryService(SelectedCluster.of(context, options.credentials));
     var result = cluster.recoverFiles(directory, inPlace);
     var printer = printer(options);
     printer.document(result, () -> FileRecoveryFormatter.print(result, dryRun, printer));
     if (!result.isComplete()) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           result.problems().isEmpty()
               ? "some files are lost, so the segments are kept; delete each lost version with 'lumeo client delete ID --now' and retry, or delete the segments with 'lumeo cluster discard'"
               : "the recovery is incomplete, so the segments are kept; resolve the listed problems, and retry");
@@ -570,7 +570,7 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     printer(options).done("expiry is resumed", recovery(options, yes).resumeExpiry());
   }
 
@@ -585,12 +585,11 @@ public final class ClusterCommands {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     printer(options).done(orphanId + " is discarded", recovery(options, yes).discard(orphanId));
   }
 
-  private NodeMaintenanceRunner changes(WaitOptions options)
-      throws StorageSystemException, IOException {
+  private NodeMaintenanceRunner changes(WaitOptions options) throws IOException {
     return new NodeMaintenanceRunner(cluster(options), options, printer(options));
   }
 
@@ -598,13 +597,11 @@ public final class ClusterCommands {
     return session.printer(options);
   }
 
-  private ClusterService cluster(ClusterOptions options)
-      throws StorageSystemException, IOException {
+  private ClusterService cluster(ClusterOptions options) throws IOException {
     return new ClusterService(options.cluster(session, false));
   }
 
-  private ClusterRecoveryService recovery(ClusterOptions options, boolean yes)
-      throws StorageSystemException, IOException {
+  private ClusterRecoveryService recovery(ClusterOptions options, boolean yes) throws IOException {
     return new ClusterRecoveryService(options.cluster(session, yes));
   }
 }

@@ -6,7 +6,6 @@ import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.service.cluster.ClusterFileService;
 import io.lumeo.service.cluster.FileInfoFormatter;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +42,7 @@ public final class ClusterFileCommands {
   }
 
   @Command(name = "status", description = "Show cluster health and file statistics.")
-  void status(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+  void status(@Mixin ClusterOptions options) throws IOException {
     var status = files(options, false).status();
     var printer = session.printer(options);
     printer.document(status, () -> FileCommandOutputFormatter.status(status, printer));
@@ -81,7 +80,7 @@ public final class ClusterFileCommands {
               names = {"-y", "--yes"},
               description = "Do not ask before overwriting a file whose old versions are not kept.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var given = Objects.requireNonNullElse(metadata, Map.<String, String>of());
     var file = files(options, yes).upload(source, target, given, resumable);
     session.printer(options).done(Long.toString(file.id()), file);
@@ -105,7 +104,7 @@ public final class ClusterFileCommands {
               names = {"-y", "--yes"},
               description = "Overwrite the target without asking.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (target.toString().equals("-")) {
       files(options, yes).download(name, session.console().bytes());
       return;
@@ -115,7 +114,7 @@ public final class ClusterFileCommands {
   }
 
   @Command(name = "list", description = "List files and directories by path prefix.")
-  void list(@Mixin FileListOptions options) throws StorageSystemException, IOException {
+  void list(@Mixin FileListOptions options) throws IOException {
     var rows = files(options, false).list(options.listing());
     session.printer(options).list(rows, FileCommandOutputFormatter.ROWS);
   }
@@ -142,7 +141,7 @@ public final class ClusterFileCommands {
               names = {"-y", "--yes"},
               description = YES)
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     print(options, files(options, yes).delete(name, now, recursive));
   }
 
@@ -160,7 +159,7 @@ public final class ClusterFileCommands {
               names = {"-y", "--yes"},
               description = "Do not ask before overwriting a file whose old versions are not kept.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     print(options, files(options, yes).restore(name, recursive));
   }
 
@@ -168,7 +167,7 @@ public final class ClusterFileCommands {
   void abort(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ID", description = "Upload ID, from 'list --uploads'.") long id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     print(options, files(options, false).abort(id));
   }
 
@@ -182,7 +181,7 @@ public final class ClusterFileCommands {
   int verify(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var verified = files(options, false).verify(name);
     var printer = session.printer(options);
     printer.document(verified, () -> FileCommandOutputFormatter.verified(verified, printer));
@@ -213,7 +212,7 @@ public final class ClusterFileCommands {
               description = "Cluster directory to mount (default: the root).")
           String shown,
       @Option(names = "--read-only", description = "Mount read-only.") boolean readOnly)
-      throws StorageSystemException, IOException {
+      throws IOException {
     files(options, false)
         .mount(
             directory,
@@ -231,7 +230,7 @@ public final class ClusterFileCommands {
   record MountResult(String prefix, String mountPoint) {}
 
   @Command(name = "rules", description = "List the storage rules of all directories.")
-  void rules(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+  void rules(@Mixin ClusterOptions options) throws IOException {
     var rules = files(options, false).rules();
     session.printer(options).list(rules, FileCommandOutputFormatter.RULES);
   }
@@ -249,7 +248,7 @@ public final class ClusterFileCommands {
               names = {"-y", "--yes"},
               description = YES)
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     print(options, files(options, yes).rule(options.request()));
   }
 
@@ -264,7 +263,7 @@ public final class ClusterFileCommands {
               names = {"-y", "--yes"},
               description = "Do not ask before emptying the trash.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var files = files(options, yes);
     var deleted = emptyTrash ? files.emptyTrash().message() + "; " : "";
     var totals = files.collectGarbage();
@@ -289,8 +288,7 @@ public final class ClusterFileCommands {
     }
   }
 
-  private ClusterFileService files(ClusterOptions options, boolean yes)
-      throws StorageSystemException, IOException {
+  private ClusterFileService files(ClusterOptions options, boolean yes) throws IOException {
     return new ClusterFileService(options.cluster(session, yes));
   }
 

@@ -4,7 +4,6 @@ import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.SelectedCluster;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,13 +36,12 @@ class ClusterOptions extends CliHostOptions {
     return all.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 
-  SelectedCluster cluster(CliSession session, boolean yes)
-      throws StorageSystemException, IOException {
+  SelectedCluster cluster(CliSession session, boolean yes) throws IOException {
     return SelectedCluster.of(session.context(this, yes), credentials);
   }
 
   SelectedCluster cluster(CliSession session, boolean yes, StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return SelectedCluster.of(session.context(this, yes), credentials, address);
   }
 }

@@ -1,11 +1,11 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,14 +19,14 @@ record ClusterProgressPoller(WaitOptions options, ResultPrinter printer) {
   /// Reads the operation's state.
   @FunctionalInterface
   interface Probe<T> {
-    T poll() throws StorageSystemException;
+    T poll() throws StorageException;
   }
 
   /// Polls until the operation has finished, or once with `--no-wait`, and returns the last state.
   ///
   /// @param left describes the remaining work; empty when there is none
-  /// @throws StorageSystemException.TimedOut after `--timeout`
-  <T> T until(Probe<T> probe, Function<T, Optional<String>> left) throws StorageSystemException {
+  /// @throws StorageException.TimedOut after `--timeout`
+  <T> T until(Probe<T> probe, Function<T, Optional<String>> left) throws StorageException {
     var window =
         new RetryWindow(Objects.requireNonNullElse(options.timeout, NO_TIMEOUT), POLL_INTERVAL);
     var lastLine = "";
@@ -41,8 +41,7 @@ record ClusterProgressPoller(WaitOptions options, ResultPrinter printer) {
         printer.done(ResultPrinter.oneLine(lastLine), lastLine);
       }
       if (!window.awaitNextAttempt()) {
-        throw new StorageSystemException.TimedOut(
-            "timed out; the operation continues: " + line.get());
+        throw new StorageException.TimedOut("timed out; the operation continues: " + line.get());
       }
     }
   }

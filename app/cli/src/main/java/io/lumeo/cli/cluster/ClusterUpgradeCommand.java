@@ -1,5 +1,6 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
@@ -8,7 +9,6 @@ import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.cluster.NodeRestartCommand;
 import io.lumeo.service.cluster.SelectedCluster;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,10 +70,9 @@ public final class ClusterUpgradeCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     if (!timeout.isPositive()) {
-      throw new StorageSystemException.InvalidArgument(
-          "--timeout must be positive, for example 10m");
+      throw new StorageException.InvalidArgument("--timeout must be positive, for example 10m");
     }
     var printer = session.printer(options);
     var cluster =

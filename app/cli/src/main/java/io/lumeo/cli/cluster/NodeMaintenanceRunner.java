@@ -1,5 +1,6 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cluster.driver.ClusterView;
@@ -10,7 +11,6 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.function.Function;
 
 /// Starts maintenance, decommission, rebalance and scrub operations, and waits for them.
 record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, ResultPrinter printer) {
-  void maintenance(String node) throws StorageSystemException, IOException {
+  void maintenance(String node) throws IOException {
     cluster.setMode(node, NodeMode.MAINTENANCE);
     await(
         node,
@@ -35,7 +35,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
             .formatted(node));
   }
 
-  void decommission(String node) throws StorageSystemException, IOException {
+  void decommission(String node) throws IOException {
     cluster.setMode(node, NodeMode.DECOMMISSIONING);
     await(
         node,
@@ -53,7 +53,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
             .formatted(node, options.command("cluster", "remove", node)));
   }
 
-  void resume(String node) throws StorageSystemException, IOException {
+  void resume(String node) throws IOException {
     printer.done(node + " is in service", cluster.setMode(node, NodeMode.IN_SERVICE));
   }
 
@@ -61,7 +61,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
 
   private void await(
       String node, BiFunction<ClusterView, NodeView, Optional<String>> remaining, String done)
-      throws StorageSystemException {
+      throws StorageException {
     Function<NodePoll, Optional<String>> line =
         poll ->
             remaining
@@ -78,7 +78,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
     printer.done(line.apply(last).orElse(done), last.node());
   }
 
-  void rebalance(boolean running) throws StorageSystemException, IOException {
+  void rebalance(boolean running) throws IOException {
 
     cluster.rebalance(running);
     Function<ClusterView, Optional<String>> remaining =
@@ -95,7 +95,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
   }
 
   /// Waits until every extent has its replicas.
-  void repair() throws StorageSystemException {
+  void repair() throws StorageException {
     Function<ClusterView, Optional<String>> remaining =
         status -> {
           var healing = status.healing();
@@ -112,7 +112,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
   ///
   /// @param named empty for all datanodes that are up
   /// @return the exit code
-  int scrub(List<String> named, ScrubAction action) throws StorageSystemException, IOException {
+  int scrub(List<String> named, ScrubAction action) throws IOException {
 
     var nodes = named.isEmpty() ? liveDatanodes() : named;
     var before = scrubs(nodes);
@@ -130,7 +130,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
       var scrub = scrubs.get(i);
       var finished = scrub.lastFinished();
       if (!scrub.running() && (finished == null || finished.equals(before.get(i).lastFinished()))) {
-        throw new StorageSystemException.Cancelled(
+        throw new StorageException.Cancelled(
             "the scrub of %s was stopped, or the datanode restarted; run it again"
                 .formatted(scrub.node()));
       }
@@ -138,7 +138,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
     return ExitCode.OK.code();
   }
 
-  private List<String> liveDatanodes() throws StorageSystemException {
+  private List<String> liveDatanodes() throws StorageException {
     return cluster.status().nodes().stream()
         .filter(node ->
             node.role() == PeerIdentity.Role.DATANODE && node.state() != NodeView.State.DOWN)
@@ -146,7 +146,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
         .toList();
   }
 
-  private List<ScrubView> scrubs(List<String> nodes) throws StorageSystemException {
+  private List<ScrubView> scrubs(List<String> nodes) throws StorageException {
     var scrubs = new ArrayList<ScrubView>();
     for (var node : nodes) {
       scrubs.add(cluster.scrubStatus(node));

@@ -6,7 +6,6 @@ import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.function.Function;
@@ -16,18 +15,17 @@ import java.util.function.Function;
 record LvmCliSession(CliSession session) {
   @FunctionalInterface
   interface ServiceCall<S> {
-    ChangeSetResult on(S service, StorageAddress address)
-        throws StorageSystemException, IOException;
+    ChangeSetResult on(S service, StorageAddress address) throws IOException;
   }
 
   int onGroup(
       CliChangeOptions options, StorageAddress address, ServiceCall<VolumeGroupService> call)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return run(options, address, VolumeGroupService::new, call);
   }
 
   int onVolume(CliChangeOptions options, StorageAddress address, ServiceCall<VolumeService> call)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return run(options, address, VolumeService::new, call);
   }
 
@@ -37,7 +35,7 @@ record LvmCliSession(CliSession session) {
       StorageAddress address,
       Function<ServiceContext, S> service,
       ServiceCall<S> call)
-      throws StorageSystemException, IOException {
+      throws IOException {
     boolean isLocal = address.system().isEmpty() && !options.selector().selectsSystem();
     var resolved = isLocal ? new StorageAddress("local", address.path()) : address;
     return session.print(options, call.on(service.apply(session.context(options)), resolved));

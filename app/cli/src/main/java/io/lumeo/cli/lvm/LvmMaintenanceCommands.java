@@ -3,7 +3,6 @@ package io.lumeo.cli.lvm;
 import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.pool.VolumeGroupService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
 import java.io.IOException;
@@ -27,7 +26,7 @@ final class LvmMaintenanceCommands {
   int backup(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onGroup(
         options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.BACKUP));
   }
@@ -38,7 +37,7 @@ final class LvmMaintenanceCommands {
   int metadata(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onGroup(
         options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.METADATA));
   }
@@ -47,7 +46,7 @@ final class LvmMaintenanceCommands {
   int resize(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onGroup(
         options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.RESIZE));
   }
@@ -58,7 +57,7 @@ final class LvmMaintenanceCommands {
   int monitor(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onGroup(options, name, VolumeGroupService::monitor);
   }
 
@@ -68,7 +67,7 @@ final class LvmMaintenanceCommands {
   int autoactivate(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.autoActivate(VolumeLookup.any(at)));
   }

@@ -3,7 +3,6 @@ package io.lumeo.cli.lvm;
 import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -28,7 +27,7 @@ final class LvmSnapshotCommands {
       @Parameters(paramLabel = "SNAPSHOT", description = "The snapshot: GROUP/NAME.")
           StorageAddress snapshot,
       @Parameters(paramLabel = "SIZE", description = "New size, or +SIZE to add.") SizeChange size)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.run(
         options,
         snapshot,

@@ -6,7 +6,6 @@ import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.service.pool.ThinPoolSpec;
 import io.lumeo.service.pool.VolumeGroupService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -58,7 +57,7 @@ final class LvmThinPoolCommands {
       @Option(names = "--profile", paramLabel = "NAME", description = "LVM metadata profile.")
           @Nullable String profile,
       @Mixin TagOptions tags)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var pool =
         new ThinPoolSpec(
             name,
@@ -89,7 +88,7 @@ final class LvmThinPoolCommands {
   int repair(
       @Mixin DestructiveChangeOptions options,
       @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onGroup(options, name, VolumeGroupService::repairThinPool);
   }
 }

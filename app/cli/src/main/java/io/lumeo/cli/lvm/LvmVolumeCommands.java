@@ -2,7 +2,6 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.service.VolumeLookup;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +28,7 @@ final class LvmVolumeCommands {
   int activate(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.activate(VolumeLookup.any(at), true));
   }
@@ -38,7 +37,7 @@ final class LvmVolumeCommands {
   int deactivate(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.activate(VolumeLookup.any(at), false));
   }
@@ -57,7 +56,7 @@ final class LvmVolumeCommands {
               paramLabel = "FILE",
               description = "Key file on the host (default: the one last used).")
           @Nullable String keyFile)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.unlock(VolumeLookup.any(at), keyFile));
   }
@@ -66,7 +65,7 @@ final class LvmVolumeCommands {
   int lock(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onVolume(options, name, (volumes, at) -> volumes.lock(VolumeLookup.any(at)));
   }
 }

@@ -2,7 +2,6 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.DestructiveChangeOptions;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -34,7 +33,7 @@ final class VolumeGroupCommands {
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress group,
       @Parameters(arity = "1..*", paramLabel = "DEVICE", description = "Block devices.")
           List<String> devices)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onGroup(options, group, (groups, at) -> groups.addDevices(at, devices));
   }
 
@@ -54,7 +53,7 @@ final class VolumeGroupCommands {
               paramLabel = "NAME",
               description = "Backup file name, as shown in the plan that created it.")
           String backup)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.onGroup(options, group, (groups, at) -> groups.restoreMetadata(at, backup));
   }
 }

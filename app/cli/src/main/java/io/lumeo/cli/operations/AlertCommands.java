@@ -15,7 +15,6 @@ import io.lumeo.service.monitoring.ChannelTestService;
 import io.lumeo.service.monitoring.ChannelTestService.ChannelTestResult;
 import io.lumeo.service.monitoring.SilenceService;
 import io.lumeo.service.monitoring.SilenceService.SilenceView;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -62,7 +61,7 @@ record AlertCommands(CliSession session) {
       @Mixin CliConfigurationOptions options,
       @Parameters(arity = "0..1", paramLabel = "SYSTEM", description = "Show only this system.")
           @Nullable String system)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var lines = AlertRow.active(new AlertService(session.context(options)).list(system));
     var printer = session.printer(options);
     printer.document(
@@ -85,7 +84,7 @@ record AlertCommands(CliSession session) {
               description = "Duration, such as 2h or 3d.")
           Duration length,
       @Mixin AlertSilenceOptions which)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var silence =
         new SilenceService(session.context(options)).add(which.scope(), length, options.reason);
     return session.finish(
@@ -98,7 +97,7 @@ record AlertCommands(CliSession session) {
   @Command(
       name = "silences",
       description = "List silences, including those created in the console.")
-  void silences(@Mixin CliConfigurationOptions options) throws StorageSystemException, IOException {
+  void silences(@Mixin CliConfigurationOptions options) throws IOException {
     session.printer(options).list(new SilenceService(session.context(options)).list(), SILENCES);
   }
 
@@ -110,7 +109,7 @@ record AlertCommands(CliSession session) {
       @Mixin AlertSilenceOptions which,
       @Parameters(arity = "0..1", paramLabel = "ID", description = "ID of the silence.")
           @Nullable String id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if ((id == null) == which.scope().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "specify either the ID of a silence, or at least one of --on, --object and --rule");
@@ -124,8 +123,7 @@ record AlertCommands(CliSession session) {
 
   /// Release 0.1.0 printed the active version of the configuration, so its fields remain.
   private Map<String, @Nullable Object> result(
-      ConfigEditOptions options, List<SilenceView> silences)
-      throws StorageSystemException, IOException {
+      ConfigEditOptions options, List<SilenceView> silences) throws IOException {
     var first = silences.getFirst();
     var version =
         new ConfigurationService(session.context(options))

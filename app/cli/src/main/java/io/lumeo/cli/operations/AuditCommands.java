@@ -7,7 +7,6 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.audit.AuditNameResolver;
 import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.audit.AuditService.AuditRow;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -21,7 +20,7 @@ record AuditCommands(CliSession session) {
 
   @Command(name = "list", description = "List the recorded operations, newest first.")
   void list(@Mixin CliConfigurationOptions options, @Mixin AuditFilterOptions filter)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found =
         new AuditService(session.context(options))
             .search(filter.filter(options.output().isHumanReadable()));

@@ -6,7 +6,6 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.MaintenanceService;
 import io.lumeo.service.policy.PolicyRunService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -27,7 +26,7 @@ record AutoExtendCommands(CliSession session) {
           Column.text("REASON", AutoExtendExplanation::reason));
 
   @Command(name = "explain", description = "Show what each auto-extend rule would do now, and why.")
-  int explain(@Mixin CliHostOptions options) throws StorageSystemException, IOException {
+  int explain(@Mixin CliHostOptions options) throws IOException {
     return session.print(
         options, new PolicyRunService(session.context(options)).explainGrowth(), COLUMNS);
   }

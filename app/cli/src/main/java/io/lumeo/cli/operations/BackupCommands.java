@@ -16,7 +16,6 @@ import io.lumeo.service.backup.BackupView;
 import io.lumeo.service.backup.ClusterBackupView;
 import io.lumeo.service.backup.RepositoryOptions;
 import io.lumeo.service.backup.RepositorySpec;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -137,7 +136,7 @@ final class BackupCommands {
       @Option(names = "--named", hidden = true, description = "Require a name and an address.")
           boolean named,
       @Mixin ConfigEditOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (address == null) {
       if (named) {
         throw new StorageException.InvalidArgument("specify a name and an address");
@@ -204,7 +203,7 @@ final class BackupCommands {
           boolean salvage,
       @Mixin PasswordOptions password,
       @Mixin TransferOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var retention =
         lockFor == null
             ? null
@@ -221,7 +220,7 @@ final class BackupCommands {
       @Parameters(paramLabel = "REPOSITORY", description = REPOSITORY) String repository,
       @Mixin PasswordOptions.ReadOptions access,
       @Mixin CliConfigurationOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var listing = backups(options).list(access.repository(repository));
     var printer = session.printer(options);
     printer.document(
@@ -262,7 +261,7 @@ final class BackupCommands {
           DataSample sample,
       @Mixin PasswordOptions.ReadOptions access,
       @Mixin CliConfigurationOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var report =
         backups(options)
             .verify(
@@ -306,7 +305,7 @@ final class BackupCommands {
           @Nullable ByteSize cacheSize,
       @Mixin PasswordOptions.ReadOptions access,
       @Mixin CliConfigurationOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     access(options, access.repository(repository), cacheSize)
         .mount(
             name,
@@ -343,7 +342,7 @@ final class BackupCommands {
           @Nullable ByteSize cacheSize,
       @Mixin PasswordOptions.ReadOptions access,
       @Mixin CliConfigurationOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     access(options, access.repository(repository), cacheSize)
         .export(name, socket, writable, address -> session.console().print(address + "\n"));
   }
@@ -360,7 +359,7 @@ final class BackupCommands {
           boolean yes,
       @Mixin PasswordOptions password,
       @Mixin ModifyOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var forgotten =
         new BackupService(session.context(options, yes))
             .forget(password.repository(repository, null), names);
@@ -379,7 +378,7 @@ final class BackupCommands {
           @Nullable ByteSize uploadLimit,
       @Mixin PasswordOptions password,
       @Mixin ModifyOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var result = backups(options).prune(password.repository(repository, uploadLimit));
     var freed = HumanFormat.bytes(result.freedBytes());
     var copied = HumanFormat.bytes(result.copiedBytes());
@@ -409,7 +408,7 @@ final class BackupCommands {
           boolean yes,
       @Mixin PasswordOptions password,
       @Mixin CliConfigurationOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     int removed =
         new BackupService(session.context(options, yes))
             .unlock(password.repository(repository, null), all);

@@ -10,7 +10,6 @@ import io.lumeo.service.backup.FileBrowserService;
 import io.lumeo.service.backup.MachineRecoveryService;
 import io.lumeo.service.backup.SnapshotCopyDestination;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -142,7 +141,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     reject(
         !all && (at != null || from != null || adopt || volumesOnly),
         "--at, --from, --adopt and --volumes-only require --all");
@@ -169,8 +168,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     return file == null ? restoreVolume(context, backup) : restoreFile(context, backup, file);
   }
 
-  private int restoreVolume(LocalServiceContext context, String name)
-      throws StorageSystemException, IOException {
+  private int restoreVolume(LocalServiceContext context, String name) throws IOException {
     var report =
         new BackupService(context)
             .restore(
@@ -200,7 +198,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   }
 
   private int restoreFile(LocalServiceContext context, String name, String path)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var restored =
         new FileBrowserService(context, keyFile)
             .restore(
@@ -216,8 +214,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         new RestoredFile(restored.toString()));
   }
 
-  private int restoreAll(LocalServiceContext context, @Nullable String where)
-      throws StorageSystemException, IOException {
+  private int restoreAll(LocalServiceContext context, @Nullable String where) throws IOException {
     var report =
         new MachineRecoveryService(context)
             .recover(
@@ -287,8 +284,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   }
 
   private SnapshotCopyDestination destination(
-      LocalServiceContext context, String name, @Nullable String where)
-      throws StorageSystemException, IOException {
+      LocalServiceContext context, String name, @Nullable String where) throws IOException {
     return SnapshotCopyDestination.parseOrDefault(
         where, RemedyAction.RESTORE_BACKUP.of(repository, name), context);
   }

@@ -8,7 +8,6 @@ import io.lumeo.service.monitoring.ChannelService;
 import io.lumeo.service.monitoring.ChannelService.ChannelView;
 import io.lumeo.service.monitoring.ChannelSpec;
 import io.lumeo.service.monitoring.ChannelSpec.ChannelKind;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +39,7 @@ record ChannelCommands(CliSession session) {
   int add(
       @Parameters(paramLabel = "NAME", description = "Channel name.") String name,
       @Mixin AddOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var added =
         new ChannelService(session.context(options)).add(options.spec(name), options.reason);
     return session.finish(
@@ -59,7 +58,7 @@ record ChannelCommands(CliSession session) {
   int remove(
       @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "NAME", description = "Channel name.") String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var removed = new ChannelService(session.context(options)).remove(name, options.reason);
     return session.finish(
         options,

@@ -14,7 +14,6 @@ import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.local.LocalConfigAndStateService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,7 +92,7 @@ record ConfigurationCommands(CliSession session) {
   }
 
   @Command(name = "history", description = "List the applied versions.")
-  void history(@Mixin CliConfigurationOptions options) throws StorageSystemException, IOException {
+  void history(@Mixin CliConfigurationOptions options) throws IOException {
     session
         .printer(options)
         .list(new ConfigurationService(session.context(options)).versions(), VERSIONS);
@@ -117,7 +116,7 @@ record ConfigurationCommands(CliSession session) {
               paramLabel = "TO",
               description = "Configuration version to compare to.")
           @Nullable Integer to)
-      throws StorageSystemException, IOException {
+      throws IOException {
     print(options, new ConfigurationService(session.context(options)).diff(from, to));
   }
 
@@ -137,7 +136,7 @@ record ConfigurationCommands(CliSession session) {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var active =
         new ConfigurationService(session.context(options, yes)).rollBack(number, options.reason);
     return report(options, active, "roll back to version " + number);

@@ -8,7 +8,6 @@ import io.lumeo.reports.doctor.HealthCheckFormatter;
 import io.lumeo.reports.doctor.NagiosOutput;
 import io.lumeo.service.monitoring.DoctorReportView;
 import io.lumeo.service.monitoring.DoctorService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +47,7 @@ final class DoctorCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     if (nagios) {
       return runNagiosCheck();
     }
@@ -67,7 +66,7 @@ final class DoctorCommand implements Callable<Integer> {
     return report.hasProblems() ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
   }
 
-  private DoctorService.DoctorResult report() throws StorageSystemException, IOException {
+  private DoctorService.DoctorResult report() throws IOException {
     return new DoctorService(session.context(options)).examine(system.replaceFirst(":$", ""));
   }
 
@@ -99,7 +98,7 @@ final class DoctorCommand implements Callable<Integer> {
           report.failure() == null || report.hasProblems()
               ? NagiosOutput.of(report.examination())
               : NagiosOutput.unknown(String.valueOf(report.failure().getMessage()));
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       answer = NagiosOutput.unknown(String.valueOf(e.getMessage()));
     }
     answer.lines().forEach(session.console().out()::println);

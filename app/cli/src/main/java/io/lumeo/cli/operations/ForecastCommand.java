@@ -7,7 +7,6 @@ import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.monitoring.ForecastRow;
 import io.lumeo.service.monitoring.ForecastService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -73,7 +72,7 @@ final class ForecastCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     try (var forecasts = new ForecastService(session.context(options), address)) {
       var systems = forecasts.poll();
       var printer = session.printer(options);

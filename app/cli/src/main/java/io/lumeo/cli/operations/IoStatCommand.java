@@ -5,7 +5,6 @@ import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.monitoring.IoStatService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +66,7 @@ final class IoStatCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     long reports = Objects.requireNonNullElse(count, interval == null ? 1L : Long.MAX_VALUE);
     var service = new IoStatService(session.context(options), "");
     for (var volume : volumes) {

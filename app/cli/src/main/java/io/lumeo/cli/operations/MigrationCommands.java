@@ -12,7 +12,6 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.service.backup.MigrationLocator;
 import io.lumeo.service.backup.MigrationService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -77,7 +76,7 @@ record MigrationCommands(CliSession session) {
               defaultValue = MigrationService.DEFAULT_SCHEDULE,
               description = "Schedule for copying changes (default: every 15 minutes).")
           String schedule)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var started = locator(options, volume, false).start(volume, target, name, schedule);
     var printer = session.printer(options);
     var status = started.status();
@@ -134,7 +133,7 @@ record MigrationCommands(CliSession session) {
                   "Time to wait for the volume to be idle (default: 1m with COMMAND,"
                       + " otherwise 0).")
           @Nullable Duration wait)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var hook = Optional.ofNullable(stop).map(arguments -> new CommandHook(arguments, STOP_TIMEOUT));
     var timeout = wait != null ? wait : hook.isPresent() ? AFTER_STOP : Duration.ZERO;
     var locator = locator(options, volume, false);
@@ -155,7 +154,7 @@ record MigrationCommands(CliSession session) {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var locator = locator(options, volume, yes);
     var migration = locator.find(volume);
     var cancelled = locator.migrations().cancel(migration, volume.toString());

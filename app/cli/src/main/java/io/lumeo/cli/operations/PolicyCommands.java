@@ -9,7 +9,6 @@ import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.policy.PolicyService.PolicySummary;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -62,7 +61,7 @@ record PolicyCommands(CliSession session) {
               paramLabel = "POLICY",
               description = "Policy name (default: the name of the first volume).")
           @Nullable String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var settings = options.change();
     if (settings.schedule() == null) {
       throw new StorageException.InvalidArgument(
@@ -83,7 +82,7 @@ record PolicyCommands(CliSession session) {
               paramLabel = "VOLUME",
               description = "Replace the policy's volumes; repeatable.")
           @Nullable List<StorageAddress> volumes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var settings = options.change();
     if (volumes == null
         && settings.schedule() == null
@@ -109,7 +108,7 @@ record PolicyCommands(CliSession session) {
   int pause(
       @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return print(options, policies(options).pause(id, true, options.reason));
   }
 
@@ -117,7 +116,7 @@ record PolicyCommands(CliSession session) {
   int resume(
       @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return print(options, policies(options).pause(id, false, options.reason));
   }
 
@@ -129,13 +128,13 @@ record PolicyCommands(CliSession session) {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return print(
         options, new PolicyService(session.context(options, yes)).remove(id, options.reason));
   }
 
   @Command(name = "list", description = "List policies, with their next run and last result.")
-  void list(@Mixin CliConfigurationOptions options) throws StorageSystemException, IOException {
+  void list(@Mixin CliConfigurationOptions options) throws IOException {
     session.printer(options).list(policies(options).list(), COLUMNS);
   }
 
@@ -143,7 +142,7 @@ record PolicyCommands(CliSession session) {
   void show(
       @Mixin CliConfigurationOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     session.printer(options).show(policies(options).details(id));
   }
 
@@ -158,7 +157,7 @@ record PolicyCommands(CliSession session) {
               defaultValue = "5",
               description = "Number of runs per policy (default: 5).")
           int count)
-      throws StorageSystemException, IOException {
+      throws IOException {
     session.printer(options).list(policies(options).nextRuns(id, count), NEXT);
   }
 
@@ -171,7 +170,7 @@ record PolicyCommands(CliSession session) {
   int run(
       @Mixin ManualJobOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var run = new PolicyRunService(session.context(options)).run(id);
     int exitCode = session.print(options, run.results());
     if (ExitCode.isSuccess(exitCode) && run.selected() == 0) {
@@ -196,7 +195,7 @@ record PolicyCommands(CliSession session) {
               names = {"-y", "--yes"},
               description = "Do not ask for confirmation.")
           boolean yes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var adopted = new PolicyRunService(session.context(options, yes)).adopt(id);
     int count = adopted.stream().mapToInt(PolicyRunService.Adoption::count).sum();
     return session.finish(

@@ -7,7 +7,6 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -43,7 +42,7 @@ final class PolicyExplainCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var context = session.context(options);
     if (id == null && new PolicyService(context).list().isEmpty()) {
       throw new StorageException.NotFound("the configuration has no policies");

@@ -6,7 +6,6 @@ import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.move.PoolMoveService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -42,7 +41,7 @@ final class PoolMoveCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException, InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     var report =
         new PoolMoveService(session.context(options))
             .move(target, readLimit == null ? null : readLimit.bytes());

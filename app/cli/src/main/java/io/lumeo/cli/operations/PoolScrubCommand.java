@@ -8,7 +8,6 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.service.backup.ScrubService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -70,7 +69,7 @@ final class PoolScrubCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var context = session.context(options);
     var spec =
         new ScrubService.ScrubSpec(

@@ -6,7 +6,6 @@ import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.monitoring.ReportService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +62,7 @@ final class ReportCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var selector = StorageSystemSelector.of(directory, file).withHost(null, sudo);
     write(
         new ReportService(session.context(selector, new OutputOption(), false, false))

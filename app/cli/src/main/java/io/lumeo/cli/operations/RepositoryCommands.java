@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
@@ -7,7 +8,6 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.RepositoryOptions;
 import io.lumeo.service.backup.RepositoryUsage;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +56,7 @@ final class RepositoryCommands {
       RepositoryUsage usage = null;
       try {
         usage = service.usage(new RepositoryOptions(one.address(), null, null, null, false));
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         session.console().warn("%s: %s".formatted(one.name(), failure.getMessage()));
       }
       rows.add(new RepositoryRow(one.name(), one.address(), one.policies(), one.named(), usage));
@@ -68,7 +68,7 @@ final class RepositoryCommands {
   int remove(
       @Parameters(paramLabel = "NAME", description = "Name of the repository.") String name,
       @Mixin ConfigEditOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var removed = backups(options).removeRepository(name, options.reason);
     return session.finish(
         options,
@@ -89,7 +89,7 @@ final class RepositoryCommands {
           String repository,
       @Mixin PasswordOptions password,
       @Mixin CliConfigurationOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var address = backups(options).trust(password.repository(repository, null));
     return session.finish(
         options,

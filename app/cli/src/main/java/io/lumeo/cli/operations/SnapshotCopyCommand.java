@@ -4,7 +4,6 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.backup.CopyTargetService;
 import io.lumeo.service.backup.SnapshotCopyReport;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -51,7 +50,7 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var report = new CopyTargetService(context(false)).copy(address(), target, name, salvage);
 
     return print(report.source(), report.copy() == null ? List.of() : restoreHints(report.copy()));

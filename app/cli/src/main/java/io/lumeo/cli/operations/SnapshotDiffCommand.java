@@ -8,7 +8,6 @@ import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.backup.SnapshotDiffService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -73,7 +72,7 @@ final class SnapshotDiffCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     if (full && (!blocks || to != null)) {
       throw new StorageException.InvalidArgument("--full requires --blocks and only one snapshot");
     }

@@ -2,7 +2,6 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,7 +25,7 @@ final class SnapshotHoldCommand extends AbstractSnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var snapshots = new SnapshotService(context(false));
     var holder = name == null ? session.environment().author() : name;
     return print(

@@ -2,7 +2,6 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.policy.MaintenanceService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -40,7 +39,7 @@ final class SnapshotPruneCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException, InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     return session.print(
         options, new MaintenanceService(session.context(options, yes)).prune(address));
   }

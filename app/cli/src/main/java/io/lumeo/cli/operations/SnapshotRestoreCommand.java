@@ -3,7 +3,6 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.snapshot.SnapshotRestoreService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +52,7 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException, InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     check();
     var restores = new SnapshotRestoreService(context(yes));
     if (!files.isEmpty()) {

@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.backup.CopyTargetService;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,7 +54,7 @@ final class SnapshotVerifyCommand extends AbstractSnapshotCommand {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException, InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     if (copies != (target != null)) {
       throw new StorageException.InvalidArgument(
           "to verify copies, specify both --copies and the pool that has them");

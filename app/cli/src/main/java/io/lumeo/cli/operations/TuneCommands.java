@@ -6,7 +6,6 @@ import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.service.monitoring.TuningService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
 import java.util.List;
@@ -41,7 +40,7 @@ record TuneCommands(CliSession session) {
               paramLabel = "SIZE",
               description = "Chunk size to test; repeatable (default: 64K, 256K, 1M).")
           @Nullable List<ByteSize> chunks)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var candidates =
         chunks == null
             ? List.of(64L << 10, 256L << 10, 1L << 20)
@@ -52,14 +51,14 @@ record TuneCommands(CliSession session) {
   @Command(
       name = "snapshot-cost",
       description = "Measure the write overhead of classic and thin snapshots.")
-  void snapshotCost(@Mixin TuneOptions options) throws StorageSystemException, IOException {
+  void snapshotCost(@Mixin TuneOptions options) throws IOException {
     print(options, tuning(options).snapshotCost());
   }
 
   @Command(
       name = "layout",
       description = "Compare linear, striped, mirrored and thin volume layouts.")
-  void layout(@Mixin TuneOptions options) throws StorageSystemException, IOException {
+  void layout(@Mixin TuneOptions options) throws IOException {
     print(options, tuning(options).layout());
   }
 

@@ -3,7 +3,6 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.service.pool.PoolService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,7 +37,7 @@ final class PoolMessageCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var pools = new PoolService(session.context(options));
     return session.print(
         options, pools.sendMessage(new StorageAddress("", ""), String.join(" ", arguments)));

@@ -2,7 +2,6 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -22,7 +21,7 @@ final class PoolStatusCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var status = options.service(session, false, false).status();
     options.output.to(session.console()).done(status.statusLine(), status);
     return ExitCode.OK.code();

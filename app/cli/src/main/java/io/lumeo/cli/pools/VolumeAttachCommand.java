@@ -3,7 +3,6 @@ package io.lumeo.cli.pools;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -40,7 +39,7 @@ final class VolumeAttachCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     if (noDecrypt && address.keyFile != null) {
       throw new StorageException.InvalidArgument(
           "--no-decrypt and --key-file are mutually exclusive");

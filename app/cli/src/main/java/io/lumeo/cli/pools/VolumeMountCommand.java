@@ -6,7 +6,6 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.host.PersistentMounts;
 import io.lumeo.service.mount.MountService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,7 +87,7 @@ final class VolumeMountCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, change.yes);

@@ -1,5 +1,6 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
@@ -7,7 +8,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.mount.MountService;
 import io.lumeo.service.volume.HolderService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,11 +62,11 @@ final class VolumeUmountCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var context =
         session.context(change.selector(configuration), change.output, change.dryRun, change.yes);
     if (client != null && persistent) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "--persistent cannot change the fstab of another machine; omit it or --client");
     }
     if (unblock) {
@@ -98,9 +98,9 @@ final class VolumeUmountCommand implements Callable<Integer> {
     return ExitCode.OK.code();
   }
 
-  private int unblock(ServiceContext context) throws StorageSystemException, IOException {
+  private int unblock(ServiceContext context) throws IOException {
     if (force || persistent) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "--unblock detaches nothing; omit --force and --persistent");
     }
     var result =

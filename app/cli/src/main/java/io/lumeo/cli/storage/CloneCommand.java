@@ -5,7 +5,6 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.service.volume.CloneSpec;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -45,7 +44,7 @@ final class CloneCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageSystemException, IOException {
+  public Integer call() throws IOException {
     var wanted = new CloneSpec(origin, name, !inactive, tags.list(), null, driverOptions.values());
     return session.print(options, new VolumeService(session.context(options)).createClone(wanted));
   }

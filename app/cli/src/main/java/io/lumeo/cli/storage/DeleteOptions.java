@@ -5,7 +5,6 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.volume.TrashService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -26,8 +25,7 @@ final class DeleteOptions extends DestructiveChangeOptions {
   private @Nullable Duration keepFor;
 
   /// Deletes the volumes, provided that all of them exist. Returns the exit code.
-  int delete(CliSession session, List<VolumeLookup> refs)
-      throws StorageSystemException, IOException {
+  int delete(CliSession session, List<VolumeLookup> refs) throws IOException {
     if (now && keepFor != null) {
       throw new StorageException.InvalidArgument("specify either --now or --keep-for");
     }

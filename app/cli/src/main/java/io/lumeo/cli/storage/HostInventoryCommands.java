@@ -14,7 +14,6 @@ import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
@@ -68,7 +67,7 @@ final class HostInventoryCommands {
               names = {"-d", "--devices"},
               description = "Include physical devices.")
           boolean devices)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var host =
         new InventoryService(session.context(options))
             .host(system == null ? "" : system.replaceFirst(":$", ""));
@@ -226,7 +225,7 @@ final class HostInventoryCommands {
               paramLabel = "NAME",
               description = "Only this pool, volume or snapshot.")
           @Nullable String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     session
         .printer(options)
         .list(new InventoryService(session.context(options)).usage(name), USAGE);

@@ -7,7 +7,6 @@ import io.lumeo.cli.PlanFormatter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.change.PlanRecoveryService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -40,7 +39,7 @@ final class PlanCommands {
   @Command(
       name = "list",
       description = {"List interrupted plans.", "Plans that are still running are also listed."})
-  void list(@Mixin StorageSystemOptions options) throws StorageSystemException, IOException {
+  void list(@Mixin StorageSystemOptions options) throws IOException {
     session
         .printer(options)
         .list(new PlanRecoveryService(session.context(options)).list(""), COLUMNS);
@@ -50,7 +49,7 @@ final class PlanCommands {
   void show(
       @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var plan = new PlanRecoveryService(session.context(options)).show("", id);
     var printer = session.printer(options);
     printer.document(
@@ -72,7 +71,7 @@ final class PlanCommands {
   int finish(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return end(options, id, false);
   }
 
@@ -86,12 +85,11 @@ final class PlanCommands {
   int undo(
       @Mixin DestructiveChangeOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return end(options, id, true);
   }
 
-  private int end(CliChangeOptions options, String id, boolean undo)
-      throws StorageSystemException, IOException {
+  private int end(CliChangeOptions options, String id, boolean undo) throws IOException {
     return session.print(
         options, new PlanRecoveryService(session.context(options)).recover("", id, undo));
   }

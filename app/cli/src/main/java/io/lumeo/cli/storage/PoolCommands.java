@@ -11,7 +11,6 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.PoolRow;
 import io.lumeo.service.pool.PoolService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -65,7 +64,7 @@ final class PoolCommands {
               paramLabel = "ADDRESS",
               description = "Show only this pool, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var pools =
         new InventoryService(session.context(options))
             .pools(address)
@@ -81,7 +80,7 @@ final class PoolCommands {
       @Mixin StorageSystemOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var inventory = new InventoryService(session.context(options));
     session.printer(options).show(inventory.pool(StorageCommandRegistry.orDefault(address)));
   }
@@ -105,7 +104,7 @@ final class PoolCommands {
               description =
                   "New metadata size, or +SIZE to add. Can also be given as --metadata SIZE.")
           @Nullable SizeChange metadata)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (data == null && metadata == null) {
       throw new StorageException.InvalidArgument(
           "nothing to extend; give --data or --metadata, for example --data +10G");
@@ -154,7 +153,7 @@ final class PoolCommands {
           @Nullable StorageAddress address,
       @Mixin PoolSettingOptions settings,
       @Mixin AutoExtendOptions autoExtend)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var fixedStep =
         autoExtend.step instanceof SizeOrPercent.Bytes(long bytes) ? new ByteSize(bytes) : null;
     var change = settings.change(fixedStep, autoExtend.maximum);
@@ -184,7 +183,7 @@ final class PoolCommands {
       @Mixin CliChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.print(
         options,
         new PoolService(session.context(options))

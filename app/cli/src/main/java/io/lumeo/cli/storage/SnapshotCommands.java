@@ -11,7 +11,6 @@ import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -63,7 +62,7 @@ final class SnapshotCommands {
               description = "Create a writable snapshot, if supported. It cannot be copied.")
           boolean writable,
       @Mixin TagOptions tags)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var requested =
         parseSnapshots(arguments).stream()
             .map(one ->
@@ -114,7 +113,7 @@ final class SnapshotCommands {
               paramLabel = "ADDRESS",
               description = "Show only this pool or volume, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     new VolumeListPrinter(session, options)
         .print(address, options.exact, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
   }
@@ -126,7 +125,7 @@ final class SnapshotCommands {
       @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommandRegistry.SNAPSHOT)
           StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     new VolumeListPrinter(session, options).show(VolumeLookup.snapshot(address));
   }
 
@@ -136,7 +135,7 @@ final class SnapshotCommands {
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommandRegistry.SNAPSHOT)
           StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "New snapshot name.") String newName)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var volumes = new VolumeService(session.context(options));
     return session.print(options, volumes.rename(VolumeLookup.snapshot(address), newName, false));
   }
@@ -188,7 +187,7 @@ final class SnapshotCommands {
               hidden = true,
               description = "With --as-restore: keep the snapshot.")
           boolean keep)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (asRestore ? to != null || safetyName != null || noSafety || consume : keep && consume) {
       throw new StorageException.InvalidArgument(
           "these options conflict; see 'lumeo snapshot rollback --help'");
@@ -214,11 +213,11 @@ final class SnapshotCommands {
     try {
       return session.print(
           options, new SnapshotService(session.context(options)).rollBack(requested));
-    } catch (StorageSystemException.OutOfSpace full) {
+    } catch (StorageException.OutOfSpace full) {
       if (noSafety) {
         throw full;
       }
-      throw new StorageSystemException.OutOfSpace(
+      throw new StorageException.OutOfSpace(
           "%s; or roll back with --no-safety, which discards the current content"
               .formatted(full.getMessage()),
           full.missingBytes());
@@ -238,7 +237,7 @@ final class SnapshotCommands {
               arity = "1..*",
               description = "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone.")
           List<StorageAddress> addresses)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return options.delete(session, addresses.stream().map(VolumeLookup::snapshot).toList());
   }
 }

@@ -6,7 +6,6 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.volume.TrashService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +36,7 @@ final class TrashCommands {
               paramLabel = "ADDRESS",
               description = "Show only this pool, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     new VolumeListPrinter(session, options).printTrash(address, options.exact);
   }
 
@@ -45,7 +44,7 @@ final class TrashCommands {
   int restore(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "NAME", description = NAME) StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.print(options, new TrashService(session.context(options)).restore(address));
   }
 
@@ -59,7 +58,7 @@ final class TrashCommands {
               description =
                   "Empty the trash of the default system, or of the system given as 'SYSTEM:'.")
           boolean all)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var path = address == null ? "" : address.path();
     if (all != path.isEmpty()) {
       throw new StorageException.InvalidArgument("specify either a name or --all");

@@ -30,7 +30,6 @@ import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.service.volume.VolumeSpec;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
 import java.io.IOException;
@@ -95,7 +94,7 @@ final class VolumeCommands {
                   "Read-only base image (file or device) from which unwritten blocks are read.")
           @Nullable Path externalOrigin,
       @ArgGroup(exclusive = false) @Nullable Encryption encryption)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var size = oneSize(sizeArgument, sizeOption);
     if (size == null) {
       throw new StorageException.InvalidArgument(
@@ -168,7 +167,7 @@ final class VolumeCommands {
               names = {"-a", "--all"},
               description = "List the snapshots too.")
           boolean all)
-      throws StorageSystemException, IOException {
+      throws IOException {
     new VolumeListPrinter(session, options)
         .print(
             address,
@@ -183,7 +182,7 @@ final class VolumeCommands {
       @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     new VolumeListPrinter(session, options).show(VolumeLookup.bySyntax(address));
   }
 
@@ -197,7 +196,7 @@ final class VolumeCommands {
       @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var explanation =
         new VolumeService(session.context(options)).explain(VolumeLookup.any(address));
     var printer = session.printer(options);
@@ -229,7 +228,7 @@ final class VolumeCommands {
               paramLabel = "DIR",
               description = "The client's credentials directory (default: /etc/pki/libvirt-nbd).")
           @Nullable Path credentials)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var printer = session.printer(options);
     if (client != null && file == null && format == null) {
       var export =
@@ -267,7 +266,7 @@ final class VolumeCommands {
       @Parameters(paramLabel = "FILE", description = "The image file.") Path file,
       @Option(names = "--format", paramLabel = "FORMAT", description = FORMAT)
           @Nullable ImageFormat format)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var images = new DiskImageService(session.context(options));
     return session.print(
         options, images.importImage(file, format, poolOf(address), nameOf(address)));
@@ -299,7 +298,7 @@ final class VolumeCommands {
               paramLabel = "TIME",
               description = "Lifetime of a new or renewed certificate (default: 365d).")
           @Nullable Duration validFor)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var context = session.context(options);
     if (grantee.client.isEmpty()) {
       if (credentials != null || readOnly || renew || validFor != null) {
@@ -349,7 +348,7 @@ final class VolumeCommands {
               names = "--all-volumes",
               description = "Also remove its grants of all other volumes in the pool or cluster.")
           boolean allVolumes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var access = new VolumeAccessService(session.context(options));
     return session.print(options, access.revoke(address, grantee.value(), allVolumes));
   }
@@ -420,7 +419,7 @@ final class VolumeCommands {
               defaultValue = "",
               description = "Reason for an auto-extend change, for the configuration history.")
           String reason)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var ioLimits = new IoLimitEdit(maxIops, maxBandwidth == null ? null : maxBandwidth.bytes());
     boolean changesVolume =
         !tags.isEmpty()
@@ -452,7 +451,7 @@ final class VolumeCommands {
 
   private int setAutoExtend(
       CliChangeOptions options, StorageAddress volume, AutoExtendOptions wanted, String reason)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var rules = new GrowthRuleService(session.context(options));
     if (wanted.disables()) {
       var rule = rules.remove(volume, reason);
@@ -531,7 +530,7 @@ final class VolumeCommands {
               paramLabel = "FILE",
               description = "The new key.")
           Path newKey)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var context = session.context(options);
     if (RemoteVolume.isAddress(address.path()) == (credentials == null)) {
       throw new StorageException.InvalidArgument(
@@ -573,7 +572,7 @@ final class VolumeCommands {
               description =
                   "Leave the old name in policies and fstab, for a volume that will replace this one.")
           boolean keepReferences)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return session.print(
         options, volumes(options).rename(VolumeLookup.bySyntax(address), newName, !keepReferences));
   }
@@ -609,7 +608,7 @@ final class VolumeCommands {
           boolean volumeOnly,
       @Option(names = "--no-shrink", description = "Refuse to shrink the volume.") boolean noShrink,
       @ArgGroup(exclusive = false) @Nullable DomainOptions domain)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (domain != null) {
       var disks = new GuestDiskService(session.context(options));
       return session.print(
@@ -654,7 +653,7 @@ final class VolumeCommands {
               arity = "1..*",
               description = StorageCommandRegistry.VOLUME)
           List<StorageAddress> addresses)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return options.delete(session, addresses.stream().map(VolumeLookup::bySyntax).toList());
   }
 
@@ -671,7 +670,7 @@ final class VolumeCommands {
               description =
                   "Trim the volumes of the configured trim schedule of that name, or of all schedules.")
           boolean schedule)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     if (schedule) {
       return session.print(
           options,

@@ -9,7 +9,6 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.inventory.VolumeListRow;
 import io.lumeo.service.inventory.VolumeLister;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -50,7 +49,7 @@ final class VolumeListPrinter {
 
   /// Prints the volumes or snapshots that `filter` accepts.
   void print(@Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var listed = list(address, exact, filter.and(volume -> !VolumeNameResolver.isTrashed(volume)));
     var rows = listed.volumes().rows();
     var printer = session.printer(options);
@@ -119,8 +118,7 @@ final class VolumeListPrinter {
         };
   }
 
-  void printTrash(@Nullable StorageAddress address, boolean exact)
-      throws StorageSystemException, IOException {
+  void printTrash(@Nullable StorageAddress address, boolean exact) throws IOException {
     var columns =
         columns(
             Column.text("UNTIL", VolumeListRow::until),
@@ -131,7 +129,7 @@ final class VolumeListPrinter {
   }
 
   /// Prints the details of one volume, with freshly measured space usage.
-  void show(VolumeLookup ref) throws StorageSystemException, IOException {
+  void show(VolumeLookup ref) throws IOException {
     session
         .printer(options)
         .show(new VolumeLister(session.context(options)).show(ref, this::shown));
@@ -195,7 +193,7 @@ final class VolumeListPrinter {
 
   private VolumeLister.VolumeListResult list(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var listed =
         new VolumeLister(session.context(options))
             .countingSmallPools(options.output().isHumanReadable())

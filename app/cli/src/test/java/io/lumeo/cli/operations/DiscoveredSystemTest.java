@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
@@ -9,7 +10,6 @@ import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.RecordCopy;
@@ -53,7 +53,7 @@ class DiscoveredSystemTest {
         String name, Map<String, String> options, Path state, InstantSource clock) {
       return new ForwardingStorageSystem(new FakeDriver().open(name, options, state, clock)) {
         @Override
-        public Inventory basicInventory() throws StorageSystemException {
+        public Inventory basicInventory() throws StorageException {
           var all = inventory();
 
           var bare =

@@ -8,13 +8,13 @@ import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.LocalStateSession;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -345,7 +345,7 @@ class NativePoolOperationsTest {
   private ManagedHost open(HostSettings settings, Path state) {
     try {
       return new HostResolver(lumeo.processEnvironment()).setup(settings, state, false);
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       throw new AssertionError(e);
     }
   }

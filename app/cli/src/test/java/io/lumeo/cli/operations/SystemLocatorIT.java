@@ -7,7 +7,6 @@ import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.local.StorageSystemLocator;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,12 +37,12 @@ class SystemLocatorIT {
         CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 
-  private String nameOf(String system, String... words) throws StorageSystemException, IOException {
+  private String nameOf(String system, String... words) throws IOException {
     return locator(words).locate(system).configured().setup().name();
   }
 
   @Test
-  void anotherUsersPoolIsUsedOnlyIfItIsNamed() throws StorageSystemException, IOException {
+  void anotherUsersPoolIsUsedOnlyIfItIsNamed() throws IOException {
     lumeo.environment.put("PWD", directory.toString());
     Files.setAttribute(pool, "unix:uid", 4711);
 

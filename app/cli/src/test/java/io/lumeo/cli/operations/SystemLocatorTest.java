@@ -6,7 +6,6 @@ import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.local.StorageSystemLocator;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +35,7 @@ class SystemLocatorTest {
         CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 
-  private String nameOf(String system, String... words) throws StorageSystemException, IOException {
+  private String nameOf(String system, String... words) throws IOException {
     return locator(words).locate(system).configured().setup().name();
   }
 
@@ -54,7 +53,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void aSystemIsANameAnSshHostLocalOrADirectory() throws StorageSystemException, IOException {
+  void aSystemIsANameAnSshHostLocalOrADirectory() throws IOException {
     configure();
     assertThat(nameOf("")).isEqualTo(nameOf("local")).isEqualTo("here");
     assertThat(nameOf("db1")).isEqualTo(nameOf("", "--system", "database")).isEqualTo("database");
@@ -73,7 +72,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void allSystemsAreListedOnceWithResolvablePrefixes() throws StorageSystemException, IOException {
+  void allSystemsAreListedOnceWithResolvablePrefixes() throws IOException {
     lumeo.environment.put("LUMEO_DIR", pool.toString());
     var warnings = new ArrayList<String>();
     assertThat(locator().all(warnings::add))
@@ -92,8 +91,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory()
-      throws StorageSystemException, IOException {
+  void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory() throws IOException {
     Files.delete(pool.resolve("state")); // left empty by the command that created the volume
     var located = locator().locate(pool.toString());
     var names = located.names(located.reader().inventory());

@@ -4,6 +4,7 @@ import static io.lumeo.grpc.GrpcService.error;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemType;
@@ -14,7 +15,6 @@ import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -67,11 +67,10 @@ public final class ContainerdSnapshotter {
 
   /// Opens the metadata in `root`, and deletes the volumes that a crash has left.
   ///
-  /// @throws StorageSystemException if the pool does not exist or cannot be read
+  /// @throws StorageException if the pool does not exist or cannot be read
   /// @throws IOException if the metadata is unreadable
   public static ContainerdSnapshotter open(
-      AttachmentService attachments, Path root, BaseLayerSpec base)
-      throws StorageSystemException, IOException {
+      AttachmentService attachments, Path root, BaseLayerSpec base) throws IOException {
     var snapshotter = new ContainerdSnapshotter(attachments, root, base);
     snapshotter.storage.pool(base.pool());
     snapshotter.cleanUp();
@@ -96,8 +95,7 @@ public final class ContainerdSnapshotter {
   }
 
   private synchronized Containerd.MountsResponse prepare(
-      Containerd.PrepareRequest request, Layer.Kind kind)
-      throws StorageSystemException, IOException {
+      Containerd.PrepareRequest request, Layer.Kind kind) throws IOException {
     requireUnused(request.getKey());
     var parent = request.getParent().isEmpty() ? null : layer(request.getParent());
     if (parent != null && parent.kind() != Layer.Kind.COMMITTED) {
@@ -135,7 +133,7 @@ public final class ContainerdSnapshotter {
               now,
               request.getLabelsMap()));
       return mounts;
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       free(volume);
       throw e;
     }
@@ -163,8 +161,7 @@ public final class ContainerdSnapshotter {
   }
 
   /// Attaches the volume again after a reboot.
-  private synchronized Containerd.MountsResponse mounts(String key)
-      throws StorageSystemException, IOException {
+  private synchronized Containerd.MountsResponse mounts(String key) throws IOException {
     var layer = layer(key);
     if (layer.kind() == Layer.Kind.COMMITTED) {
       throw error(
@@ -174,8 +171,7 @@ public final class ContainerdSnapshotter {
   }
 
   private Containerd.MountsResponse mounts(
-      Volume volume, Layer.Kind kind, @Nullable FileSystemType type)
-      throws StorageSystemException, IOException {
+      Volume volume, Layer.Kind kind, @Nullable FileSystemType type) throws IOException {
     var fileSystem = attachments.attachFileSystem(volume, type);
     var mount =
         Containerd.Mount.newBuilder()
@@ -217,7 +213,7 @@ public final class ContainerdSnapshotter {
     layers.remove(layer);
   }
 
-  private synchronized void cleanUp() throws StorageSystemException, IOException {
+  private synchronized void cleanUp() throws IOException {
     var used = layers.all().stream().map(Layer::volume).collect(Collectors.toSet());
     for (var volume : storage.list()) {
       if (!volume.isSnapshot()
@@ -233,7 +229,7 @@ public final class ContainerdSnapshotter {
       attachments.unmount(scratch());
       attachments.detach(volume.uuid());
       storage.delete(volume);
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       LOG.log(
           Level.WARNING,
           "cannot delete {0} until the next cleanup: {1}",
@@ -284,7 +280,7 @@ public final class ContainerdSnapshotter {
   }
 
   /// The space that a layer maps beyond its parent's. Blocks that it has overwritten do not count.
-  private Containerd.UsageResponse usage(String key) throws StorageSystemException, IOException {
+  private Containerd.UsageResponse usage(String key) throws IOException {
     var layer = layer(key);
     var parent = layers.find(layer.parent()).map(Layer::volume).orElse("");
     long bytes = 0;
@@ -302,7 +298,7 @@ public final class ContainerdSnapshotter {
         .orElseThrow(() -> error(Code.NOT_FOUND, "snapshot %s does not exist".formatted(key)));
   }
 
-  private Volume volume(Layer layer) throws StorageSystemException, IOException {
+  private Volume volume(Layer layer) throws IOException {
     return storage
         .find(layer.volume())
         .orElseThrow(() ->

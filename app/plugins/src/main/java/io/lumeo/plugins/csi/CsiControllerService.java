@@ -7,6 +7,7 @@ import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
@@ -19,7 +20,6 @@ import io.lumeo.service.volume.HolderService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -101,8 +101,7 @@ record CsiControllerService(CsiDriver driver) {
     return CsiDriver.capabilities(types);
   }
 
-  private Csi.VolumeResponse create(Csi.CreateVolumeRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.VolumeResponse create(Csi.CreateVolumeRequest request) throws IOException {
     require("volume_capabilities", request.getVolumeCapabilitiesCount() > 0);
     request.getVolumeCapabilitiesList().forEach(CsiDriver::requireSupported);
     if (request.getMutableCount() > 0) {
@@ -150,7 +149,7 @@ record CsiControllerService(CsiDriver driver) {
 
   /// Finishes an earlier call with the same name.
   private Volume resume(Volume existing, String fingerprint, Csi.CapacityRange range)
-      throws StorageSystemException, IOException {
+      throws IOException {
     long sizeBytes = Math.max(usableBytes(existing), Long.parseLong(CsiTag.SIZE.of(existing)));
     if (!existing.tags().contains(fingerprint)
         || sizeBytes < range.getRequiredBytes()
@@ -165,7 +164,7 @@ record CsiControllerService(CsiDriver driver) {
 
   private Volume provision(
       Csi.CreateVolumeRequest request, StorageClassParameters parameters, List<String> identity)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var range = request.getCapacityRange();
     var source = source(request);
     long sizeBytes = size(range, source == null ? DEFAULT_BYTES : usableBytes(source));
@@ -247,7 +246,7 @@ record CsiControllerService(CsiDriver driver) {
   }
 
   /// Grows a volume within the overcommit limit of its storage class, if it has one.
-  Volume grow(Volume volume, Csi.CapacityRange range) throws StorageSystemException, IOException {
+  Volume grow(Volume volume, Csi.CapacityRange range) throws IOException {
     long sizeBytes = size(range, usableBytes(volume));
     var overcommit = CsiTag.OVERCOMMIT.of(volume);
     synchronized (driver) {
@@ -259,8 +258,7 @@ record CsiControllerService(CsiDriver driver) {
     }
   }
 
-  private void requireCapacity(Pool pool, double overcommit, long bytes)
-      throws StorageSystemException, IOException {
+  private void requireCapacity(Pool pool, double overcommit, long bytes) throws IOException {
     long available = availableBytes(pool, overcommit);
     if (bytes > available) {
       var remedy =
@@ -275,8 +273,7 @@ record CsiControllerService(CsiDriver driver) {
   }
 
   /// The total size of the volumes that a pool can still take; 0 if it is full.
-  private long availableBytes(Pool pool, double overcommit)
-      throws StorageSystemException, IOException {
+  private long availableBytes(Pool pool, double overcommit) throws IOException {
     var space = pool.usableSpace();
     long provisioned =
         driver.storage.list().stream()
@@ -288,8 +285,7 @@ record CsiControllerService(CsiDriver driver) {
         : Math.max(0, (long) (space.sizeBytes() * overcommit) - provisioned);
   }
 
-  private @Nullable Volume source(Csi.CreateVolumeRequest request)
-      throws StorageSystemException, IOException {
+  private @Nullable Volume source(Csi.CreateVolumeRequest request) throws IOException {
     if (!request.hasVolumeContentSource()) {
       return null;
     }
@@ -324,7 +320,7 @@ record CsiControllerService(CsiDriver driver) {
     return error(Code.RESOURCE_EXHAUSTED, missing + "; run the pod on the node that has it");
   }
 
-  private Pool pool(String name) throws StorageSystemException, IOException {
+  private Pool pool(String name) throws IOException {
     try {
       var pool = driver.storage.pool(name);
       if (driver.shared && !pool.supports(StorageCapability.NODES)) {
@@ -334,7 +330,7 @@ record CsiControllerService(CsiDriver driver) {
                 .formatted(pool.name()));
       }
       return pool;
-    } catch (StorageSystemException.NotFound | StorageSystemException.Refused e) {
+    } catch (StorageException.NotFound | StorageException.Refused e) {
       throw error(Code.INVALID_ARGUMENT, "invalid parameter 'pool': " + e.getMessage());
     }
   }
@@ -362,7 +358,7 @@ record CsiControllerService(CsiDriver driver) {
     return range.getLimitBytes() > 0 && sizeBytes > range.getLimitBytes();
   }
 
-  private void delete(Csi.Id request) throws StorageSystemException, IOException {
+  private void delete(Csi.Id request) throws IOException {
     try (var _ = driver.lock("volume_id", request.getId())) {
       var volume = driver.findVolume(request.getId());
       if (volume.isEmpty()) {
@@ -378,8 +374,7 @@ record CsiControllerService(CsiDriver driver) {
     }
   }
 
-  private void publish(Csi.ControllerPublishRequest request)
-      throws StorageSystemException, IOException {
+  private void publish(Csi.ControllerPublishRequest request) throws IOException {
     var node = request.getNodeId();
     require("node_id", !node.isEmpty());
     CsiDriver.requireSupported(request.getVolumeCapability());
@@ -400,8 +395,7 @@ record CsiControllerService(CsiDriver driver) {
   }
 
   /// The masters revoke the node's access, so this needs no help from a node that is lost.
-  private void unpublish(Csi.ControllerUnpublishRequest request)
-      throws StorageSystemException, IOException {
+  private void unpublish(Csi.ControllerUnpublishRequest request) throws IOException {
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       var volume = driver.findVolume(request.getVolumeId());
       var node =
@@ -432,7 +426,7 @@ record CsiControllerService(CsiDriver driver) {
   }
 
   private Csi.ValidateCapabilitiesResponse validate(Csi.ValidateCapabilitiesRequest request)
-      throws StorageSystemException, IOException {
+      throws IOException {
     require("volume_id", !request.getVolumeId().isEmpty());
     require("volume_capabilities", request.getVolumeCapabilitiesCount() > 0);
     driver.volume(request.getVolumeId());
@@ -452,8 +446,7 @@ record CsiControllerService(CsiDriver driver) {
 
   /// Includes static volumes while they are published, because Kubernetes attaches a volume again
   /// if it is not listed.
-  private Csi.ListVolumesResponse list(Csi.ListRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.ListVolumesResponse list(Csi.ListRequest request) throws IOException {
     var own =
         driver.storage.list().stream()
             .filter(it ->
@@ -466,13 +459,12 @@ record CsiControllerService(CsiDriver driver) {
         .build();
   }
 
-  private Csi.VolumeResponse get(Csi.Id request) throws StorageSystemException, IOException {
+  private Csi.VolumeResponse get(Csi.Id request) throws IOException {
     require("volume_id", !request.getId().isEmpty());
     return withStatus(driver.volume(request.getId()));
   }
 
-  private Csi.GetCapacityResponse capacity(Csi.GetCapacityRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.GetCapacityResponse capacity(Csi.GetCapacityRequest request) throws IOException {
     var parameters = StorageClassParameters.parse(request.getParametersMap());
     long available =
         driver.isAccessibleFrom(request.getAccessibleTopology())
@@ -481,8 +473,7 @@ record CsiControllerService(CsiDriver driver) {
     return Csi.GetCapacityResponse.newBuilder().setAvailableCapacity(available).build();
   }
 
-  private Csi.ExpandResponse expand(Csi.ControllerExpandRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.ExpandResponse expand(Csi.ControllerExpandRequest request) throws IOException {
     require("capacity_range", request.hasCapacityRange());
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       var volume = driver.volume(request.getVolumeId());

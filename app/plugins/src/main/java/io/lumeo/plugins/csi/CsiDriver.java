@@ -11,7 +11,6 @@ import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.volume.ProvisioningService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -131,7 +130,7 @@ public final class CsiDriver {
         var _ = storage.list();
       }
       return true;
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       attachments.context().warn("the driver is not ready: " + e.getMessage());
       return false;
     }
@@ -175,15 +174,15 @@ public final class CsiDriver {
     return () -> busy.remove(value);
   }
 
-  Volume volume(String id) throws StorageSystemException, IOException {
+  Volume volume(String id) throws IOException {
     return findVolume(id).orElseThrow(() -> notFound("volume", id));
   }
 
-  Optional<Volume> findVolume(String id) throws StorageSystemException, IOException {
+  Optional<Volume> findVolume(String id) throws IOException {
     return storage.find(id).filter(volume -> !volume.isSnapshot());
   }
 
-  Volume snapshot(String id) throws StorageSystemException, IOException {
+  Volume snapshot(String id) throws IOException {
     return storage.find(id).filter(Volume::isSnapshot).orElseThrow(() -> notFound("snapshot", id));
   }
 

@@ -7,12 +7,12 @@ import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
+import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.filesystem.LuksHeaderEditor;
 import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ record CsiNodeService(CsiDriver driver) {
         .unary("NodeExpandVolume", Csi.NodeExpandRequest.getDefaultInstance(), this::expand);
   }
 
-  private void stage(Csi.NodeStageRequest request) throws StorageSystemException, IOException {
+  private void stage(Csi.NodeStageRequest request) throws IOException {
     var staging = path("staging_target_path", request.getStagingTargetPath());
     CsiDriver.requireSupported(request.getVolumeCapability());
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
@@ -67,7 +67,7 @@ record CsiNodeService(CsiDriver driver) {
   /// Returns the device or the mounted directory.
   private Path ensureStaged(
       String id, Path staging, Csi.VolumeCapability capability, Map<String, String> secrets)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var attachments = driver.attachments;
     var key = secrets.get(KEY_SECRET);
     if (key == null) {
@@ -88,7 +88,7 @@ record CsiNodeService(CsiDriver driver) {
 
   private Path ensureStaged(
       AttachmentService attachments, String id, Path staging, Csi.VolumeCapability capability)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var volume = driver.volume(id);
     if (driver.shared
         && !CsiControllerService.publishedNode(volume).equals(Optional.of(driver.node))) {
@@ -116,7 +116,7 @@ record CsiNodeService(CsiDriver driver) {
 
   /// Stages the volume again if necessary: after a reboot, the kubelet may skip that call, and the
   /// pod would write to the node's own disk.
-  private void publish(Csi.NodePublishRequest request) throws StorageSystemException, IOException {
+  private void publish(Csi.NodePublishRequest request) throws IOException {
     var id = request.getVolumeId();
     var target = path("target_path", request.getTargetPath());
     var capability = request.getVolumeCapability();
@@ -185,8 +185,7 @@ record CsiNodeService(CsiDriver driver) {
   }
 
   /// Also grows the volume itself, which for a local volume no controller has done.
-  private Csi.ExpandResponse expand(Csi.NodeExpandRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.ExpandResponse expand(Csi.NodeExpandRequest request) throws IOException {
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       status(request.getVolumeId(), request.getVolumePath());
       var volume = driver.volume(request.getVolumeId());
@@ -198,15 +197,14 @@ record CsiNodeService(CsiDriver driver) {
 
   /// After any other code than `FAILED_PRECONDITION`, the kubelet would not start the pod until the
   /// volume has grown.
-  private Volume growVolume(Volume volume, Csi.CapacityRange range)
-      throws StorageSystemException, IOException {
+  private Volume growVolume(Volume volume, Csi.CapacityRange range) throws IOException {
     try {
       return new CsiControllerService(driver).grow(volume, range);
     } catch (StatusRuntimeException e) {
       throw e.getStatus().getCode() == Code.RESOURCE_EXHAUSTED
           ? error(Code.FAILED_PRECONDITION, String.valueOf(e.getStatus().getDescription()))
           : e;
-    } catch (StorageSystemException.Refused | StorageSystemException.OutOfSpace e) {
+    } catch (StorageException.Refused | StorageException.OutOfSpace e) {
       throw error(Code.FAILED_PRECONDITION, String.valueOf(e.getMessage()));
     }
   }

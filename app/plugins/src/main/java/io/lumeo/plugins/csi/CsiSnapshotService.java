@@ -9,7 +9,6 @@ import io.grpc.Status.Code;
 import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -71,23 +70,21 @@ record CsiSnapshotService(CsiDriver driver) {
         .streaming("GetMetadataDelta", Csi.MetadataDeltaRequest.getDefaultInstance(), this::delta);
   }
 
-  private Csi.SnapshotResponse create(Csi.CreateSnapshotRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.SnapshotResponse create(Csi.CreateSnapshotRequest request) throws IOException {
     require("source_volume_id", !request.getSourceVolumeId().isEmpty());
     return response(
         take(request.getName(), Set.of(request.getSourceVolumeId()), CsiTag.NAME).getFirst());
   }
 
   private Csi.GroupSnapshotResponse createGroup(Csi.CreateGroupSnapshotRequest request)
-      throws StorageSystemException, IOException {
+      throws IOException {
     require("source_volume_ids", request.getSourceVolumeIdsCount() > 0);
     return group(
         take(request.getName(), Set.copyOf(request.getSourceVolumeIdsList()), CsiTag.GROUP));
   }
 
   /// Snapshots volumes at one instant, unless an earlier call with this name has.
-  private List<Volume> take(String name, Set<String> sources, CsiTag kind)
-      throws StorageSystemException, IOException {
+  private List<Volume> take(String name, Set<String> sources, CsiTag kind) throws IOException {
     try (var _ = driver.lock("name", name)) {
       var identity = kind.with(CsiTag.hash(name));
       if (tagged(identity).isEmpty()) {
@@ -113,7 +110,7 @@ record CsiSnapshotService(CsiDriver driver) {
     }
   }
 
-  private void delete(Csi.Id request) throws StorageSystemException, IOException {
+  private void delete(Csi.Id request) throws IOException {
     try (var _ = driver.lock("snapshot_id", request.getId())) {
       var snapshot = driver.storage.find(request.getId()).filter(Volume::isSnapshot).orElse(null);
       if (snapshot == null) {
@@ -135,8 +132,7 @@ record CsiSnapshotService(CsiDriver driver) {
   }
 
   /// A snapshot that a policy has taken is listed only by its ID, so that it can be imported.
-  private Csi.ListSnapshotsResponse list(Csi.ListRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.ListSnapshotsResponse list(Csi.ListRequest request) throws IOException {
     var id = request.getSnapshotId();
     var source = request.getSourceVolumeId();
     var matching =
@@ -152,8 +148,7 @@ record CsiSnapshotService(CsiDriver driver) {
         .build();
   }
 
-  private void deleteGroup(Csi.GroupSnapshotRequest request)
-      throws StorageSystemException, IOException {
+  private void deleteGroup(Csi.GroupSnapshotRequest request) throws IOException {
     try (var _ = driver.lock("group_snapshot_id", request.getGroupSnapshotId())) {
       for (var snapshot : members(request)) {
         driver.storage.delete(snapshot);
@@ -161,8 +156,7 @@ record CsiSnapshotService(CsiDriver driver) {
     }
   }
 
-  private Csi.GroupSnapshotResponse getGroup(Csi.GroupSnapshotRequest request)
-      throws StorageSystemException, IOException {
+  private Csi.GroupSnapshotResponse getGroup(Csi.GroupSnapshotRequest request) throws IOException {
     require("group_snapshot_id", !request.getGroupSnapshotId().isEmpty());
     var members = members(request);
     if (members.isEmpty()) {
@@ -174,8 +168,7 @@ record CsiSnapshotService(CsiDriver driver) {
   }
 
   /// The request may name more snapshots than remain after an interrupted deletion.
-  private List<Volume> members(Csi.GroupSnapshotRequest request)
-      throws StorageSystemException, IOException {
+  private List<Volume> members(Csi.GroupSnapshotRequest request) throws IOException {
     var members = tagged(CsiTag.GROUP.with(request.getGroupSnapshotId()));
     var named = request.getSnapshotIdsList();
     if (!named.isEmpty() && !members.stream().map(Volume::uuid).allMatch(named::contains)) {
@@ -184,8 +177,7 @@ record CsiSnapshotService(CsiDriver driver) {
     return members;
   }
 
-  private List<Csi.MetadataResponse> delta(Csi.MetadataDeltaRequest request)
-      throws StorageSystemException, IOException {
+  private List<Csi.MetadataResponse> delta(Csi.MetadataDeltaRequest request) throws IOException {
     var base = snapshot("base_snapshot_id", request.getBaseSnapshotId());
     var target = snapshot("target_snapshot_id", request.getTargetSnapshotId());
     if (!sourceOf(base).equals(sourceOf(target))) {
@@ -196,8 +188,7 @@ record CsiSnapshotService(CsiDriver driver) {
 
   /// A delta includes discarded ranges, which the caller then reads as zeroes.
   private List<Csi.MetadataResponse> ranges(
-      Volume snapshot, @Nullable String base, long offset, int maxResults)
-      throws StorageSystemException, IOException {
+      Volume snapshot, @Nullable String base, long offset, int maxResults) throws IOException {
     if (offset < 0 || offset > usableBytes(snapshot)) {
       throw error(
           Code.OUT_OF_RANGE, "starting_offset must be between 0 and " + usableBytes(snapshot));
@@ -234,12 +225,12 @@ record CsiSnapshotService(CsiDriver driver) {
     return responses.isEmpty() ? List.of(header) : responses;
   }
 
-  private Volume snapshot(String field, String id) throws StorageSystemException, IOException {
+  private Volume snapshot(String field, String id) throws IOException {
     require(field, !id.isEmpty());
     return driver.snapshot(id);
   }
 
-  private List<Volume> tagged(String tag) throws StorageSystemException, IOException {
+  private List<Volume> tagged(String tag) throws IOException {
     return driver.storage.list().stream()
         .filter(it -> it.isSnapshot() && it.tags().contains(tag))
         .toList();

@@ -17,7 +17,6 @@ import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.StorageWaiter;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
@@ -89,9 +88,9 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
         return ApiResponse.of(
             200, MEDIA_TYPE, Json.write(dispatch(request.rawPath(), name, arguments)));
       }
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       // Docker asks for a volume before it creates it.
-      var level = e instanceof StorageSystemException.NotFound ? Level.DEBUG : Level.WARNING;
+      var level = e instanceof StorageException.NotFound ? Level.DEBUG : Level.WARNING;
       LOG.log(level, "{0} failed: {1}", request.rawPath(), e.getMessage());
       return ApiResponse.of(
           500, MEDIA_TYPE, Json.write(Map.of("Err", String.valueOf(e.getMessage()))));
@@ -99,7 +98,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
   }
 
   private Map<String, ?> dispatch(String call, String name, @Nullable Object arguments)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var id = Json.at(arguments, "ID") instanceof String text ? text : "";
     return switch (call) {
       case "/Plugin.Activate" -> Map.of("Implements", List.of("VolumeDriver"));
@@ -124,8 +123,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     };
   }
 
-  private Map<String, ?> create(String name, SortedMap<String, String> options)
-      throws StorageSystemException, IOException {
+  private Map<String, ?> create(String name, SortedMap<String, String> options) throws IOException {
     var size = options.remove("size");
     var from = options.remove("from");
     var type = options.remove("fs");
@@ -171,7 +169,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
 
   /// Ignores the recorded users, which a crashed engine leaves behind. The kernel knows better:
   /// detaching fails while a container has the volume mounted.
-  private Map<String, ?> remove(String name) throws StorageSystemException, IOException {
+  private Map<String, ?> remove(String name) throws IOException {
     var volume = find(name);
     if (volume.isPresent()) {
       release(name, volume.get().uuid());
@@ -180,8 +178,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     return Map.of();
   }
 
-  private Map<String, ?> mount(Volume volume, String id)
-      throws StorageSystemException, IOException {
+  private Map<String, ?> mount(Volume volume, String id) throws IOException {
     var mountPoint = mountPoint(volume.name());
     var ids = new ArrayList<String>();
     if (!activeMountPoint(volume).isEmpty()) {
@@ -259,20 +256,20 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     }
   }
 
-  private Stream<Volume> volumes() throws StorageSystemException, IOException {
+  private Stream<Volume> volumes() throws IOException {
     return storage.list().stream()
         .filter(volume -> !volume.isSnapshot() && volume.tags().contains(TAG));
   }
 
-  private Optional<Volume> find(String name) throws StorageSystemException, IOException {
+  private Optional<Volume> find(String name) throws IOException {
     return volumes().filter(volume -> volume.name().equals(name)).findFirst();
   }
 
   /// Podman recognizes a missing volume by the words "no such volume".
-  private Volume volume(String name) throws StorageSystemException, IOException {
+  private Volume volume(String name) throws IOException {
     return find(name)
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "no such volume: '%s' does not exist, or lacks the tag '%s'"
                     .formatted(HumanFormat.sanitize(name), TAG)));
   }

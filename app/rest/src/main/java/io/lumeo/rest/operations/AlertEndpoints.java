@@ -20,7 +20,6 @@ import io.lumeo.service.monitoring.SilenceService.SilenceRequest;
 import io.lumeo.service.monitoring.SilenceService.SilenceView;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -115,7 +114,7 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
     }
   }
 
-  private ApiResponse alerts(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse alerts(RequestContext call) throws IOException {
     return ApiResponse.ok(
         Paginator.filter(
             call,
@@ -163,8 +162,7 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
   /// @param runs the policy's results; empty for a change
   public record RemedyResult(@Nullable ChangeResultView change, List<OperationResultView> runs) {}
 
-  private ApiResponse applyRemedy(RequestContext call)
-      throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse applyRemedy(RequestContext call) throws IOException, InterruptedException {
     var alert =
         new AlertService(HttpUserInteraction.context(systems, call)).find(call.pathParam("alert"));
     var system = alert.system();
@@ -189,12 +187,12 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
     return new SilenceService(HttpUserInteraction.context(systems, call));
   }
 
-  private ApiResponse silence(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse silence(RequestContext call) throws IOException {
     var silence = silences(call).add(call.body(SilenceRequest.class));
     return ApiResponse.created(SILENCES + "/" + silence.id(), silence);
   }
 
-  private ApiResponse end(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse end(RequestContext call) throws IOException {
     silences(call).end(call.pathParam("silence"), "");
     return ApiResponse.noContent();
   }

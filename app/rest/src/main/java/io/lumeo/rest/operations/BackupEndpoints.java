@@ -20,7 +20,6 @@ import io.lumeo.service.backup.RepositoryUsage;
 import io.lumeo.service.backup.RepositoryView;
 import io.lumeo.service.backup.SnapshotCopyDestination;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -174,17 +173,17 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
     return RepositoryOptions.named(call.pathParam("repository"));
   }
 
-  private ApiResponse add(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse add(RequestContext call) throws IOException {
     var added = service(call).addRepository(call.body(RepositoryRequest.class).spec(), "");
     return ApiResponse.created(REPOSITORIES + "/" + added.name(), added);
   }
 
-  private ApiResponse remove(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse remove(RequestContext call) throws IOException {
     service(call).removeRepository(call.pathParam("repository"), "");
     return ApiResponse.noContent();
   }
 
-  private ApiResponse create(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse create(RequestContext call) throws IOException {
     var wanted = call.body(BackupRequest.class);
     var done =
         service(call)
@@ -201,13 +200,12 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
             done.damage()));
   }
 
-  private ApiResponse verify(RequestContext call, List<String> backups)
-      throws StorageSystemException, IOException {
+  private ApiResponse verify(RequestContext call, List<String> backups) throws IOException {
     return ApiResponse.ok(
         service(call).verify(repository(call), backups, RepositoryChecker.DataSample.ALL));
   }
 
-  private ApiResponse restore(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse restore(RequestContext call) throws IOException {
     var wanted = call.body(RestoreRequest.class);
     var target =
         new SnapshotCopyDestination(
@@ -219,7 +217,7 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
         new RestoreResult(target.system(), wanted.volume(), done.downloadedBytes()));
   }
 
-  private ApiResponse forget(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse forget(RequestContext call) throws IOException {
     service(call).forget(repository(call), List.of(call.pathParam("backup")));
     return ApiResponse.noContent();
   }

@@ -10,7 +10,6 @@ import io.lumeo.service.monitoring.ChannelService;
 import io.lumeo.service.monitoring.ChannelService.ChannelView;
 import io.lumeo.service.monitoring.ChannelSpec;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 
@@ -36,12 +35,12 @@ record ChannelEndpoints(StorageSystemRegistry systems) implements EndpointGroup 
             .requireRole(UserRole.ADMINISTRATOR));
   }
 
-  private ApiResponse add(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse add(RequestContext call) throws IOException {
     var added = service(call).add(call.body(ChannelSpec.class), "");
     return ApiResponse.created(CHANNELS + "/" + added.name(), added);
   }
 
-  private ApiResponse remove(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse remove(RequestContext call) throws IOException {
     service(call).remove(call.pathParam("channel"), "");
     return ApiResponse.noContent();
   }

@@ -19,7 +19,6 @@ import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -134,7 +133,7 @@ record ClusterEndpoints(StorageSystemRegistry systems) implements EndpointGroup 
         .produces(HttpBodyType.one(ScrubView.class));
   }
 
-  private ApiResponse change(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse change(RequestContext call) throws IOException {
     var cluster = cluster(call);
     var wanted = call.body(ClusterUpdateRequest.class);
     if (wanted.repairBytesPerSecond() != null) {
@@ -146,17 +145,17 @@ record ClusterEndpoints(StorageSystemRegistry systems) implements EndpointGroup 
     return ApiResponse.ok(cluster.status());
   }
 
-  private ApiResponse scan(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse scan(RequestContext call) throws IOException {
     return ApiResponse.ok(cluster(call).scan());
   }
 
-  private ApiResponse remove(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse remove(RequestContext call) throws IOException {
     cluster(call).remove(call.pathParam("node"));
 
     return ApiResponse.noContent();
   }
 
-  private ClusterService cluster(RequestContext call) throws StorageSystemException, IOException {
+  private ClusterService cluster(RequestContext call) throws IOException {
     return new ClusterService(
         SelectedCluster.of(HttpUserInteraction.context(systems, call), call.pathParam("system")));
   }

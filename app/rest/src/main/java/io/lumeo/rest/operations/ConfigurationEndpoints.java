@@ -12,7 +12,6 @@ import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.config.ConfigurationService.ConfigurationView;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -107,12 +106,12 @@ record ConfigurationEndpoints(StorageSystemRegistry systems) implements Endpoint
     return Integer.parseInt(text);
   }
 
-  private ApiResponse version(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse version(RequestContext call) throws IOException {
     return ApiResponse.ok(service(call).version(number(call)));
   }
 
   /// Compares with the previous version by default.
-  private ApiResponse diff(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse diff(RequestContext call) throws IOException {
     var to = number(call);
     var from = call.query("from").orElse(Integer.toString(Math.max(1, to - 1)));
     if (!from.matches("\\d{1,9}")) {
@@ -123,13 +122,13 @@ record ConfigurationEndpoints(StorageSystemRegistry systems) implements Endpoint
     return ApiResponse.ok(new ConfigurationDiffView(first, to, service(call).diff(first, to)));
   }
 
-  private ApiResponse rollBack(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse rollBack(RequestContext call) throws IOException {
     var service = service(call);
     var active = service.rollBack(number(call), "roll back to version " + number(call));
     return ApiResponse.ok(service.version(active.orElseThrow().number()));
   }
 
-  private ApiResponse versions(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse versions(RequestContext call) throws IOException {
     return ApiResponse.ok(
         service(call).versions().stream().map(ConfigurationVersionView::of).toList());
   }

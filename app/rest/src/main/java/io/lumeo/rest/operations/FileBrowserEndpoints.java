@@ -12,7 +12,6 @@ import io.lumeo.http.UserRole;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.backup.FileBrowserService;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -78,7 +77,7 @@ final class FileBrowserEndpoints implements EndpointGroup {
     return path;
   }
 
-  private ApiResponse list(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse list(RequestContext call) throws IOException {
     try (var _ = reserveMount()) {
       return ApiResponse.ok(service(call).list(source(call), partition(call), path(call)));
     }
@@ -86,7 +85,7 @@ final class FileBrowserEndpoints implements EndpointGroup {
 
   /// The file is looked up first, so that an error has a status, and nothing stays mounted if the
   /// response is never sent.
-  private ApiResponse download(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse download(RequestContext call) throws IOException {
     var service = service(call);
     var source = source(call);
     var partition = partition(call);
@@ -99,7 +98,7 @@ final class FileBrowserEndpoints implements EndpointGroup {
         out -> {
           try (var _ = reserveMount()) {
             service.write(source, partition, path, out);
-          } catch (StorageSystemException failure) {
+          } catch (StorageException failure) {
             throw new IOException(failure.getMessage(), failure);
           }
         };

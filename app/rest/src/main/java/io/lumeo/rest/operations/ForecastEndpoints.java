@@ -26,7 +26,6 @@ import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -135,7 +134,7 @@ record ForecastEndpoints(
   public record CapacitySummary(
       long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
-  private ApiResponse overview(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse overview(RequestContext call) throws IOException {
     var now = managed.now();
     var problems = new ArrayList<OverviewProblem>();
     var statuses = systems.statuses();
@@ -216,14 +215,14 @@ record ForecastEndpoints(
 
   // --- forecasts
 
-  private ApiResponse forecasts(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse forecasts(RequestContext call) throws IOException {
     return ApiResponse.ok(
         forecasts(
             call, call.query("system").map(name -> new StorageAddress(name, "")).orElse(null)));
   }
 
   private List<ForecastView> forecasts(RequestContext call, @Nullable StorageAddress system)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var service = new ForecastService(HttpUserInteraction.context(systems, call), system)) {
       service.poll();
       return service.forecasts().stream().map(ForecastRow::forecast).toList();

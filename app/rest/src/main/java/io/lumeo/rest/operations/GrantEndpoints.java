@@ -12,7 +12,6 @@ import io.lumeo.service.vm.ClientGrantService;
 import io.lumeo.service.vm.ClientGrantSpec;
 import io.lumeo.service.vm.RemoteVolumeExport;
 import io.lumeo.service.vm.VolumeAccessService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
 import java.io.IOException;
@@ -78,7 +77,7 @@ public record GrantEndpoints(StorageSystemRegistry systems) implements EndpointG
         .storageChange();
   }
 
-  private ApiResponse grant(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse grant(RequestContext call) throws IOException {
     var volume = volume(call);
     var wanted = call.body(GrantRequest.class);
     var spec =
@@ -119,7 +118,7 @@ public record GrantEndpoints(StorageSystemRegistry systems) implements EndpointG
         .withRecordable(new GrantResultView(change, result.grant(), Map.of(), result.export()));
   }
 
-  private ApiResponse revoke(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse revoke(RequestContext call) throws IOException {
     var volume = volume(call);
     var wanted = call.body(RevokeRequest.class);
     boolean allVolumes = Boolean.TRUE.equals(wanted.allVolumes());

@@ -8,7 +8,6 @@ import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.policy.GrowthRuleService;
 import io.lumeo.service.policy.GrowthRuleService.GrowthRuleView;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -46,7 +45,7 @@ record GrowthRuleEndpoints(StorageSystemRegistry systems) implements EndpointGro
             "DELETE", RULES + "/{rule}", "removes a growth rule for volumes", this::remove));
   }
 
-  private ApiResponse set(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse set(RequestContext call) throws IOException {
     var wanted = call.body(GrowthRuleRequest.class);
     var rule =
         service(call)
@@ -59,7 +58,7 @@ record GrowthRuleEndpoints(StorageSystemRegistry systems) implements EndpointGro
     return ApiResponse.created(RULES + "/" + rule.name(), rule);
   }
 
-  private ApiResponse remove(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse remove(RequestContext call) throws IOException {
     service(call).remove(new StorageAddress("", call.pathParam("rule")), "");
     return ApiResponse.noContent();
   }

@@ -6,6 +6,7 @@ import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MigrationStatus.State;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.VolumeMigrator;
+import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
@@ -16,7 +17,6 @@ import io.lumeo.service.backup.MigrationService;
 import io.lumeo.service.backup.MigrationService.CancelledMigration;
 import io.lumeo.service.server.AgentFacade;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -118,11 +118,11 @@ final class MigrationEndpoints implements EndpointGroup {
     return ApiResponse.ok(all);
   }
 
-  private ApiResponse show(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse show(RequestContext call) throws IOException {
     return ApiResponse.ok(status(call, find(call)));
   }
 
-  private VolumeMigration find(RequestContext call) throws StorageSystemException {
+  private VolumeMigration find(RequestContext call) throws StorageException {
     return VolumeMigration.withId(managed.configuration(), call.pathParam("migration"));
   }
 
@@ -153,14 +153,13 @@ final class MigrationEndpoints implements EndpointGroup {
       throws IOException {
     try {
       return service(call).status(migration);
-    } catch (StorageSystemException _) {
+    } catch (StorageException _) {
       return MigrationStatus.of(
           migration, State.UNKNOWN); // the replication alert reports the cause
     }
   }
 
-  private ApiResponse start(RequestContext call)
-      throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse start(RequestContext call) throws IOException, InterruptedException {
     var wanted = call.body(MigrationRequest.class);
     var volume = new StorageAddress(managed.member(wanted.system()).name(), wanted.volume());
     var target =
@@ -178,8 +177,7 @@ final class MigrationEndpoints implements EndpointGroup {
     return ApiResponse.created(MIGRATIONS + "/" + migration.id(), status(call, migration));
   }
 
-  private ApiResponse finish(RequestContext call)
-      throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse finish(RequestContext call) throws IOException, InterruptedException {
     var timeout = Duration.ofSeconds(call.count(WAIT, MAX_WAIT_SECONDS).orElse(0));
     var migration = find(call);
     if (call.flag(ApiRoute.DRY_RUN)) {
@@ -195,8 +193,7 @@ final class MigrationEndpoints implements EndpointGroup {
     }
   }
 
-  private ApiResponse cancel(RequestContext call)
-      throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse cancel(RequestContext call) throws IOException, InterruptedException {
     var migration = find(call);
     var cancelled = service(call).cancel(migration, migration.id());
     return call.flag(ApiRoute.DRY_RUN)

@@ -19,7 +19,6 @@ import io.lumeo.service.cluster.ObjectStorageService;
 import io.lumeo.service.cluster.ObjectStorageService.BucketView;
 import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URLEncoder;
@@ -120,17 +119,17 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
             .requireRole(UserRole.ADMINISTRATOR));
   }
 
-  private ApiResponse createBucket(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse createBucket(RequestContext call) throws IOException {
     objects(call).createBucket(call.body(BucketRequest.class).name());
     return ApiResponse.noContent();
   }
 
-  private ApiResponse deleteBucket(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse deleteBucket(RequestContext call) throws IOException {
     objects(call).deleteBucket(call.pathParam("bucket"));
     return ApiResponse.noContent();
   }
 
-  private ApiResponse listFiles(RequestContext call) throws IOException, StorageSystemException {
+  private ApiResponse listFiles(RequestContext call) throws IOException {
     var query =
         new FileListingQuery(
             FileListingQuery.Scope.CURRENT,
@@ -149,7 +148,7 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   /// Always an attachment: a browser must not run a stored page with the console's session.
-  private ApiResponse download(RequestContext call) throws IOException, StorageSystemException {
+  private ApiResponse download(RequestContext call) throws IOException {
     var objects = objects(call);
     var file = objects.file(fileId(call));
     var name = file.path().substring(file.path().lastIndexOf('/') + 1);
@@ -166,12 +165,12 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
       throws IOException {
     try {
       objects.download(file, out);
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       throw HttpProblemException.of(failure);
     }
   }
 
-  private ApiResponse deleteFile(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse deleteFile(RequestContext call) throws IOException {
     objects(call).delete(fileId(call));
     return ApiResponse.noContent();
   }
@@ -185,7 +184,7 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
     return Long.parseLong(text);
   }
 
-  private ApiResponse createKey(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse createKey(RequestContext call) throws IOException {
     var wanted = call.body(AccessKeyRequest.class);
     var seconds = wanted.validForSeconds();
     if (seconds != null && (seconds < 1 || seconds > MAX_KEY_LIFETIME.toSeconds())) {
@@ -202,26 +201,25 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
     return ApiResponse.ok(issued).withRecordable(issued.key());
   }
 
-  private ApiResponse confirmKey(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse confirmKey(RequestContext call) throws IOException {
     keys(call).confirm(call.pathParam("key"));
     return ApiResponse.noContent();
   }
 
-  private ApiResponse revokeKey(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse revokeKey(RequestContext call) throws IOException {
     keys(call).revoke(call.pathParam("key"));
     return ApiResponse.noContent();
   }
 
-  private ObjectStorageService objects(RequestContext call)
-      throws StorageSystemException, IOException {
+  private ObjectStorageService objects(RequestContext call) throws IOException {
     return new ObjectStorageService(cluster(call));
   }
 
-  private AccessKeyService keys(RequestContext call) throws StorageSystemException, IOException {
+  private AccessKeyService keys(RequestContext call) throws IOException {
     return new AccessKeyService(cluster(call));
   }
 
-  private SelectedCluster cluster(RequestContext call) throws StorageSystemException, IOException {
+  private SelectedCluster cluster(RequestContext call) throws IOException {
     return SelectedCluster.of(HttpUserInteraction.context(systems, call), call.pathParam("system"));
   }
 }

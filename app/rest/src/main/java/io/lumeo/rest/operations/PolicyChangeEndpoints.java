@@ -12,7 +12,6 @@ import io.lumeo.http.RequestContext;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -35,7 +34,7 @@ record PolicyChangeEndpoints(StorageSystemRegistry systems, PolicyEndpoints poli
         ApiRoute.of("DELETE", POLICY, "removes a policy but keeps its snapshots", this::remove));
   }
 
-  private ApiResponse add(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse add(RequestContext call) throws IOException {
     var wanted = call.body(PolicyEditRequest.class);
     if (wanted.volumes().isEmpty() || wanted.schedule() == null) {
       throw new StorageException.InvalidArgument("a new policy needs 'volumes' and 'schedule'");
@@ -47,7 +46,7 @@ record PolicyChangeEndpoints(StorageSystemRegistry systems, PolicyEndpoints poli
     return ApiResponse.created(POLICIES + "/" + added, policies.view(call, added));
   }
 
-  private ApiResponse change(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse change(RequestContext call) throws IOException {
     var wanted = call.body(PolicyEditRequest.class);
     var id = call.pathParam("policy");
     if (wanted.id() != null && !wanted.id().equals(id)) {
@@ -59,7 +58,7 @@ record PolicyChangeEndpoints(StorageSystemRegistry systems, PolicyEndpoints poli
     return ApiResponse.ok(policies.view(call, id));
   }
 
-  private ApiResponse remove(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse remove(RequestContext call) throws IOException {
     service(call, null).remove(call.pathParam("policy"), "");
     return ApiResponse.noContent();
   }

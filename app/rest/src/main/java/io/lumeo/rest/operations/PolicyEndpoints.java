@@ -28,7 +28,6 @@ import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.AgentFacade;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -102,7 +101,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
             .produces(HttpBodyType.many(GrowthView.class)));
   }
 
-  private ApiResponse policies(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse policies(RequestContext call) throws IOException {
     var views = new ArrayList<PolicyView>();
     for (var policy : managed.configuration().policies()) {
       views.add(view(call, policy.id()));
@@ -110,7 +109,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
     return ApiResponse.ok(views);
   }
 
-  PolicyView view(RequestContext call, String id) throws StorageSystemException, IOException {
+  PolicyView view(RequestContext call, String id) throws IOException {
     var resolved = ResolvedPolicy.of(managed.configuration().policy(id));
     var status = new PolicyService(HttpUserInteraction.context(systems, call)).status(id);
     var settings = resolved.settings();
@@ -294,8 +293,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
 
   // --- manual runs
 
-  private ApiResponse run(RequestContext call)
-      throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse run(RequestContext call) throws IOException, InterruptedException {
     var runs = new PolicyRunService(HttpUserInteraction.context(systems, call));
     return ApiResponse.ok(
         OperationResultView.ofPolicy(runs.run(call.pathParam("policy")).results()));
@@ -334,7 +332,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
     }
   }
 
-  private ApiResponse retention(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse retention(RequestContext call) throws IOException {
 
     var wanted = call.query("policy");
     var runs =
@@ -372,7 +370,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
       String reason,
       List<String> hints) {}
 
-  private ApiResponse growth(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse growth(RequestContext call) throws IOException {
     var runs = new PolicyRunService(HttpUserInteraction.context(systems, call));
     return ApiResponse.ok(runs.growth().rows().stream().map(PolicyEndpoints::view).toList());
   }

@@ -12,7 +12,6 @@ import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.move.PoolDirectoryMove;
 import io.lumeo.service.move.ServedPoolMover;
 import io.lumeo.service.server.ServedPoolService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -39,7 +38,7 @@ public record PoolMoveEndpoints(ServedPoolService pools, ServedPoolMover mover)
             .withDeadline(DEADLINE));
   }
 
-  private ApiResponse move(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse move(RequestContext call) throws IOException {
     pools.pool(call.pathParam("system"), call.pathParam("pool"));
     var request = call.body(PoolDirectoryMove.PoolMoveRequest.class);
     if (call.caller().via() != CallerIdentity.AuthMethod.OWNER) {

@@ -18,7 +18,6 @@ import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -130,12 +129,12 @@ final class RemoteDriverEndpoints implements EndpointGroup {
         .storageChange();
   }
 
-  private ApiResponse unfinished(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse unfinished(RequestContext call) throws IOException {
     return ApiResponse.ok(driver.unfinished(system(call)));
   }
 
   /// A page has all pools, and the next volumes by name.
-  private ApiResponse inventory(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse inventory(RequestContext call) throws IOException {
     return ApiResponse.ok(
         driver.inventory(
             system(call),
@@ -144,7 +143,7 @@ final class RemoteDriverEndpoints implements EndpointGroup {
             call.flag("polled")));
   }
 
-  private ApiResponse plan(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse plan(RequestContext call) throws IOException {
     var change = call.body(Change.class);
     if (change instanceof Change.CreateVolume volume
         && volume.externalOrigin() != null
@@ -156,7 +155,7 @@ final class RemoteDriverEndpoints implements EndpointGroup {
   }
 
   /// The client has already enforced the owner's rules.
-  private ApiResponse apply(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse apply(RequestContext call) throws IOException {
     var context =
         new ServerServiceContext(
             systems,
@@ -181,8 +180,7 @@ final class RemoteDriverEndpoints implements EndpointGroup {
     return call.query(name).filter(_ -> call.caller().via() == CallerIdentity.AuthMethod.OWNER);
   }
 
-  private ApiResponse recover(RequestContext call, boolean finish)
-      throws StorageSystemException, IOException {
+  private ApiResponse recover(RequestContext call, boolean finish) throws IOException {
     return ApiResponse.ok(
         driver.recover(
             HttpUserInteraction.context(systems, call),

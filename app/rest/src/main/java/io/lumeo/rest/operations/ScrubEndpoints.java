@@ -9,7 +9,6 @@ import io.lumeo.http.RequestContext;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.backup.ScrubService;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +36,7 @@ record ScrubEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
             .storageChange());
   }
 
-  private ApiResponse scrub(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse scrub(RequestContext call) throws IOException {
     var wanted = call.body(PoolScrubRequest.class);
     var mode = Objects.requireNonNullElse(wanted.mode(), ScrubMode.CHECK);
 

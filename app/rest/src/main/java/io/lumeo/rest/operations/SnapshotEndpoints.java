@@ -15,7 +15,6 @@ import io.lumeo.service.backup.SnapshotCopyService;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.service.snapshot.SnapshotRestoreService;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -102,22 +101,21 @@ final class SnapshotEndpoints implements EndpointGroup {
             .produces(HttpBodyType.other(BYTES)));
   }
 
-  private ApiResponse hold(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse hold(RequestContext call) throws IOException {
     var by = call.body(HoldRequest.class).by();
     return toResponse(
         "snapshot.hold",
         new SnapshotService(context(call)).hold(ref(call).address(), by).results());
   }
 
-  private ApiResponse release(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse release(RequestContext call) throws IOException {
     var report =
         new SnapshotService(context(call))
             .release(ref(call).address(), call.pathParam("by"), false);
     return toResponse("snapshot.release", report.results());
   }
 
-  private ApiResponse verify(RequestContext call)
-      throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse verify(RequestContext call) throws IOException, InterruptedException {
     var result =
         new SnapshotService(context(call))
             .verify(ref(call).address(), List.of(), Optional.empty())
@@ -130,7 +128,7 @@ final class SnapshotEndpoints implements EndpointGroup {
     return toResponse("snapshot.verify", List.of(result));
   }
 
-  private ApiResponse copy(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse copy(RequestContext call) throws IOException {
     var copies = new SnapshotCopyService(context(call), copying);
     return toResponse(
         "snapshot.copy",
@@ -143,14 +141,14 @@ final class SnapshotEndpoints implements EndpointGroup {
             .results());
   }
 
-  private ApiResponse compare(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse compare(RequestContext call) throws IOException {
     var copies = new SnapshotCopyService(context(call), copying);
     return toResponse("snapshot.compare", copies.compare(ref(call), destination(call)).results());
   }
 
   /// The file is copied to a private temporary file first, so that a failure has a status, a cut
   /// response shows by its length, and a slow client keeps nothing mounted.
-  private ApiResponse download(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse download(RequestContext call) throws IOException {
     var path = FileBrowserEndpoints.requireValidPath(call.body(DownloadRequest.class).path());
 
     var file = Files.createTempFile("lumeo-download-", "").toAbsolutePath();

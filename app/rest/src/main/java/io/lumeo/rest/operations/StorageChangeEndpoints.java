@@ -34,7 +34,6 @@ import io.lumeo.service.volume.VolumeService;
 import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.StoreSize;
@@ -70,8 +69,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
   private static final long MAX_KEEP_HOURS = 10 * 8760;
 
   private interface ChangeHandler {
-    ChangeSetResult apply(ServiceContext context, RequestContext call)
-        throws StorageSystemException, IOException;
+    ChangeSetResult apply(ServiceContext context, RequestContext call) throws IOException;
   }
 
   @Override
@@ -187,7 +185,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   private ChangeSetResult createVolume(ServiceContext context, RequestContext call)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var wanted = call.body(VolumeCreateRequest.class);
     var tags = tags(wanted.tags());
     if (wanted.origin() != null) {
@@ -227,10 +225,10 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
         : volumes.create(spec);
   }
 
-  private static Pool onlyPool(Inventory inventory) throws StorageSystemException {
+  private static Pool onlyPool(Inventory inventory) throws StorageException {
     var pools = inventory.pools();
     if (pools.size() != 1) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "%s has %d pools; set 'pool' to one of: %s"
               .formatted(
                   inventory.system(),
@@ -241,10 +239,10 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   /// Policies and holds depend on Lumeo's reserved tags, so requests cannot set them.
-  private static SortedSet<String> tags(Collection<String> wanted) throws StorageSystemException {
+  private static SortedSet<String> tags(Collection<String> wanted) throws StorageException {
     for (var tag : wanted) {
       if (VolumeTags.isInternal(tag)) {
-        throw new StorageSystemException.InvalidArgument(
+        throw new StorageException.InvalidArgument(
             "tag %s is reserved; choose one that does not start with 'lumeo.'"
                 .formatted(HumanFormat.sanitize(tag)));
       }
@@ -253,7 +251,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   private ChangeSetResult createSnapshots(ServiceContext context, RequestContext call)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var tree = Json.read(call.body().bytes());
     var snapshots = new ArrayList<SnapshotSpec>();
     for (var wanted :
@@ -270,7 +268,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
               tags(wanted.tags())));
     }
     if (snapshots.isEmpty()) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "the array is empty; specify at least one snapshot");
     }
     return new SnapshotService(context).create(call.pathParam("system"), snapshots);
@@ -283,8 +281,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     return wanted.storePercent() == null ? null : new StoreSize.OfOrigin(wanted.storePercent());
   }
 
-  private ChangeSetResult update(ServiceContext context, RequestContext call)
-      throws StorageSystemException, IOException {
+  private ChangeSetResult update(ServiceContext context, RequestContext call) throws IOException {
     var volumes = new VolumeService(context);
     var wanted = call.body(VolumeUpdateRequest.class);
     if (wanted.name() != null) {
@@ -309,8 +306,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
         VolumeCreateRequest.asText(wanted.options()));
   }
 
-  private ChangeSetResult delete(ServiceContext context, RequestContext call)
-      throws StorageSystemException, IOException {
+  private ChangeSetResult delete(ServiceContext context, RequestContext call) throws IOException {
     var trash = new TrashService(context);
     var hours = call.number(KEEP_HOURS);
     if (call.flag(NOW)) {
@@ -327,8 +323,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     return trash.trash(List.of(ref(call)), hours.map(Duration::ofHours).orElse(null));
   }
 
-  private ChangeSetResult rollBack(ServiceContext context, RequestContext call)
-      throws StorageSystemException, IOException {
+  private ChangeSetResult rollBack(ServiceContext context, RequestContext call) throws IOException {
     var wanted = call.body(VolumeRollbackRequest.class);
     return new SnapshotService(context)
         .rollBack(

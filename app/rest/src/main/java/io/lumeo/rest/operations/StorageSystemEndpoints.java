@@ -21,7 +21,6 @@ import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.SpaceUsageExplanation;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.iostat.IoStatReport;
@@ -144,27 +143,26 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
         .produces(HttpBodyType.one(SpaceUsageExplanation.class));
   }
 
-  private ApiResponse explain(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse explain(RequestContext call) throws IOException {
     return ApiResponse.ok(
         new VolumeService(HttpUserInteraction.context(systems, call)).explain(ref(call)));
   }
 
-  private ApiResponse diagnose(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse diagnose(RequestContext call) throws IOException {
     var doctor = new DoctorService(HttpUserInteraction.context(systems, call));
     return ApiResponse.ok(
         DoctorReportView.of(doctor.examine(call.pathParam("system")).examination()));
   }
 
-  private ApiResponse pools(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse pools(RequestContext call) throws IOException {
     return ApiResponse.ok(poolViews(call, ""));
   }
 
-  private ApiResponse pool(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse pool(RequestContext call) throws IOException {
     return ApiResponse.ok(poolViews(call, call.pathParam("pool")).getFirst());
   }
 
-  private List<StoragePoolView> poolViews(RequestContext call, String name)
-      throws StorageSystemException, IOException {
+  private List<StoragePoolView> poolViews(RequestContext call, String name) throws IOException {
     var statuses = systems.statuses();
     var commands = systems.member(call.pathParam("system")).commandTarget();
     return new InventoryService(HttpUserInteraction.context(systems, call))
@@ -174,8 +172,7 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
         .rows();
   }
 
-  private ApiResponse volumes(RequestContext call, boolean snapshots)
-      throws StorageSystemException, IOException {
+  private ApiResponse volumes(RequestContext call, boolean snapshots) throws IOException {
     var views = new ArrayList<VolumeView>();
     for (var listed :
         select(
@@ -194,7 +191,7 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
         Comparator.naturalOrder());
   }
 
-  private ApiResponse volume(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse volume(RequestContext call) throws IOException {
     return ApiResponse.ok(
         volumeViews(call, lister(call).find(ref(call), call.flag(USAGE))).getFirst());
   }
@@ -210,7 +207,7 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   private List<VolumeLister.SystemVolumes> select(RequestContext call, Predicate<Volume> filter)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return lister(call).list(address(call, ""), false, filter).systems().rows();
   }
 
@@ -218,14 +215,14 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
     return new VolumeLister(HttpUserInteraction.context(systems, call));
   }
 
-  private ApiResponse trash(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse trash(RequestContext call) throws IOException {
     var views =
         select(call, VolumeNameResolver::isTrashed).stream().flatMap(TrashView::of).toList();
     return Paginator.of(
         call, views, view -> view.originalName() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
-  private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse count(RequestContext call) throws IOException {
     var wanted = call.body(UsageRequest.class);
     var system = call.pathParam("system");
     var sets = wanted.sets();
@@ -238,7 +235,7 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
   // --- snapshot differences
 
   /// Each page starts at the byte offset where the previous one ended.
-  private ApiResponse changes(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse changes(RequestContext call) throws IOException {
     var snapshots = new SnapshotService(HttpUserInteraction.context(systems, call));
     var since = call.query("since").orElse(null);
     return Paginator.read(
@@ -275,7 +272,7 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   /// Without an interval, the agent's last poll answers, so that viewers cause no load.
-  private ApiResponse ioStats(RequestContext call) throws StorageSystemException, IOException {
+  private ApiResponse ioStats(RequestContext call) throws IOException {
     var service =
         new IoStatService(HttpUserInteraction.context(systems, call), call.pathParam("system"));
     var interval = call.query("interval");

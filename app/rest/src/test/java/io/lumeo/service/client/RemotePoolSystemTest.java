@@ -3,12 +3,12 @@ package io.lumeo.service.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -184,7 +184,7 @@ class RemotePoolSystemTest {
     var client = client(_ -> Optional.empty(), TestTimeouts.HANG, LIMIT);
 
     assertThatThrownBy(client::inventory)
-        .isInstanceOf(StorageSystemException.Unreachable.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessageMatching(
             "the server is not responding \\(no response for \\d+ s, and the liveness"
                 + " check failed: no response for \\d+ s\\); check whether it is still running");
@@ -195,7 +195,7 @@ class RemotePoolSystemTest {
     var client = client(alive(_ -> Optional.empty()), LIMIT);
 
     assertThatThrownBy(client::inventory)
-        .isInstanceOf(StorageSystemException.Unreachable.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessageMatching(
             "the server is not responding \\(no response for \\d+ s\\); check whether it"
                 + " is still running");
@@ -232,7 +232,7 @@ class RemotePoolSystemTest {
             LIMIT);
 
     assertThatThrownBy(() -> client.apply(PLAN, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.AlreadyExists.class)
+        .isInstanceOf(StorageException.AlreadyExists.class)
         .hasMessage("volume 'v' already exists");
   }
 
@@ -241,7 +241,7 @@ class RemotePoolSystemTest {
     var client = client(alive(_ -> Optional.of("")));
 
     assertThatThrownBy(() -> client.apply(PLAN, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Unreachable.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessage(
             "the server is not responding (the server closed the connection without a"
                 + " response); check whether it is still running, and whether the change was"
@@ -254,7 +254,7 @@ class RemotePoolSystemTest {
         client(alive(_ -> Optional.of(PROGRESS_FOLLOWS + "15\r\n{\"done\":1,\"total\":2}\n\r\n")));
 
     assertThatThrownBy(() -> client.apply(PLAN, new CancelingProgressRecorder(1)))
-        .isExactlyInstanceOf(StorageSystemException.Cancelled.class);
+        .isExactlyInstanceOf(StorageException.Cancelled.class);
   }
 
   @ParameterizedTest
@@ -297,7 +297,7 @@ class RemotePoolSystemTest {
 
   private static void assertInvalidResponse(ThrowingCallable question) {
     assertThatThrownBy(question)
-        .isInstanceOf(StorageSystemException.Unreachable.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .message()
         .startsWith("invalid response from the server (")
         .endsWith("); check that it runs the same Lumeo version")

@@ -139,7 +139,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
     try {
       cluster.awaitReady(START_TIMEOUT, () -> !stop.isRequested() && nodes.allRunning());
       return true;
-    } catch (StorageException.Failed notReady) {
+    } catch (StorageException.Unavailable notReady) {
       if (stop.isRequested()) {
         return false;
       }

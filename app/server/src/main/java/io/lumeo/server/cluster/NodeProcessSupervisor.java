@@ -76,7 +76,7 @@ final class NodeProcessSupervisor implements Closeable {
     for (var node : cluster.nodes()) {
       if (!process(node).isAlive()) {
         try (var lines = Files.lines(log(node))) {
-          throw new StorageException.Failed(
+          throw new StorageException.Unavailable(
               "%s did not start; its log %s ends with: %s"
                   .formatted(node.id(), log(node), lines.reduce("nothing", (_, last) -> last)));
         }

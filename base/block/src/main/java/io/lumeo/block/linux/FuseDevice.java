@@ -64,7 +64,7 @@ public final class FuseDevice implements Closeable {
   ///
   /// @param options as for `mount -o`
   /// @throws StorageException.Unsupported if libfuse is not installed
-  /// @throws StorageException.Failed if mounting fails; libfuse prints the reason
+  /// @throws StorageException.Unavailable if mounting fails; libfuse prints the reason
   public static FuseDevice mount(Path directory, String options) throws IOException {
     var openChannel = library().findOrThrow("fuse_open_channel");
     try (var arena = Arena.ofConfined()) {
@@ -72,7 +72,7 @@ public final class FuseDevice implements Closeable {
       int descriptor =
           LinuxSyscalls.call(openChannel, path, arena.allocateFrom(options).address(), 0, 0);
       if (descriptor < 0) {
-        throw new StorageException.Failed(
+        throw new StorageException.Unavailable(
             ("cannot mount at %s; mounting requires the package fuse3 and write access to"
                     + " that directory and to /dev/fuse")
                 .formatted(directory));

@@ -13,7 +13,6 @@ import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -124,8 +123,8 @@ public final class ClusterBackupLocation implements Closeable {
   ///
   /// @throws io.lumeo.cluster.protocol.ClusterException `REFUSED` while another data backup is
   ///   running, `BUSY` if a volume cannot be flushed
-  /// @throws StorageException.Failed if an extent is unreadable, unless it is a fragment that the
-  ///   rest of its stripe can rebuild
+  /// @throws StorageException.Unavailable if an extent is unreadable, unless it is a fragment that
+  ///   the rest of its stripe can rebuild
   public ClusterBackupSummary create(
       ClusterBackupKind kind, ClusterAdminClient admin, ProgressMonitor progress)
       throws IOException {
@@ -267,7 +266,7 @@ public final class ClusterBackupLocation implements Closeable {
     return repository;
   }
 
-  private String password() throws StorageSystemException {
+  private String password() throws StorageException {
     return RepositoryPassword.read(null, null, environment);
   }
 

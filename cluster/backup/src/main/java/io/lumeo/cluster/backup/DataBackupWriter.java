@@ -208,7 +208,7 @@ final class DataBackupWriter {
     var reason = reasons.isEmpty() ? "no datanode is up" : reasons.getFirst();
     skipped.add(extent.pid());
     if (state.stripes().ofFragment(extent.pid()).filter(this::isRecoverable).isEmpty()) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "backup failed: extent %d cannot be read (%s)".formatted(extent.pid(), reason),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }

@@ -14,7 +14,6 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ResticSnapshot;
 import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.Timeline;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -58,7 +57,7 @@ final class RepositoryBackupStore implements ClusterBackupStore {
   }
 
   interface RepositoryCall<T> {
-    T run() throws StorageSystemException;
+    T run() throws StorageException;
   }
 
   /// @param catalog null if no installation is to own new backups
@@ -138,23 +137,23 @@ final class RepositoryBackupStore implements ClusterBackupStore {
   static <T> T call(RepositoryCall<T> call) throws IOException {
     try {
       return call.run();
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       var text = failure.getMessage();
       throw switch (failure) {
-        case StorageSystemException.NotFound _ -> new StorageException.NotFound(text);
-        case StorageSystemException.Refused _ -> new StorageException.InvalidArgument(text);
-        case StorageSystemException.Denied _ -> new StorageException.Denied(text);
-        case StorageSystemException.Busy _ -> new StorageException.Busy(text);
-        case StorageSystemException.OutOfSpace _ -> new StorageException.OutOfSpace(text);
-        case StorageSystemException.Unsupported _ -> new StorageException.Unsupported(text);
-        case StorageSystemException.Damaged _ -> new StorageException.Damaged(text, failure);
-        case StorageSystemException.Cancelled _ -> new InterruptedIOException(text);
-        case StorageSystemException.CommandFailed _,
-            StorageSystemException.Unreachable _,
-            StorageSystemException.TimedOut _,
-            StorageSystemException.StalePlan _,
-            StorageSystemException.PartiallyApplied _ ->
-            new StorageException.Failed(text, failure);
+        case StorageException.NotFound _ -> new StorageException.NotFound(text);
+        case StorageException.Refused _ -> new StorageException.InvalidArgument(text);
+        case StorageException.Denied _ -> new StorageException.Denied(text);
+        case StorageException.Busy _ -> new StorageException.Busy(text);
+        case StorageException.OutOfSpace _ -> new StorageException.OutOfSpace(text);
+        case StorageException.Unsupported _ -> new StorageException.Unsupported(text);
+        case StorageException.Damaged _ -> new StorageException.Damaged(text, failure);
+        case StorageException.Cancelled _ -> new InterruptedIOException(text);
+        case StorageException.CommandFailed _,
+            StorageException.Unavailable _,
+            StorageException.TimedOut _,
+            StorageException.StalePlan _,
+            StorageException.PartiallyApplied _ ->
+            new StorageException.Unavailable(text, failure);
       };
     }
   }

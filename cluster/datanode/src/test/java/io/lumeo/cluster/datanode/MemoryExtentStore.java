@@ -284,7 +284,7 @@ public final class MemoryExtentStore implements ExtentStore {
     beginChange();
     flushCount++;
     if (fileSystemFull) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the store has stopped", new StorageException.OutOfSpace("no space"));
     }
     if (nextFlushFails) {

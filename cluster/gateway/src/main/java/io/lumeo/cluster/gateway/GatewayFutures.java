@@ -33,7 +33,7 @@ final class GatewayFutures {
       case DENIED, REFUSED -> new StorageException.Denied(message);
       case ALREADY_EXISTS -> new StorageException.AlreadyExists(message);
       case UNREACHABLE, NOT_LEADER, LEASE_LOST, STALE, NO_SESSION, OUT_OF_ORDER, FAILED ->
-          new StorageException.Failed(message, failure);
+          new StorageException.Unavailable(message, failure);
     };
   }
 }

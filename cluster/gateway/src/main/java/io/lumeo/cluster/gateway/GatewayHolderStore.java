@@ -51,7 +51,7 @@ record GatewayHolderStore(Gateway owner) implements NbdHolderStore {
   private static <T> T await(CompletableFuture<T> reply) throws IOException {
     try {
       return GatewayFutures.await(reply);
-    } catch (StorageException.Busy | StorageException.Failed e) {
+    } catch (StorageException.Busy | StorageException.Unavailable e) {
       throw new StoreUnavailableException(e);
     }
   }

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A write returns when every current replica has it, a flush when every one has made it durable.
 /// Changes wait while the cluster cannot take them. Once another gateway has taken the volume over,
-/// every call fails with [StorageException.Failed]. A discard zeroes the whole blocks in its range
-/// and leaves the rest.
+/// every call fails with [StorageException.Unavailable]. A discard zeroes the whole blocks in its
+/// range and leaves the rest.
 ///
 /// Thread-safe; must not be called on the gateway's loop.
 public final class ReplicatedVolume implements BlockDevice {
@@ -216,7 +216,8 @@ public final class ReplicatedVolume implements BlockDevice {
 
   private void check(long offset, long lengthBytes) throws StorageException {
     if (closed.get()) {
-      throw new StorageException.Failed("volume %s is closed; attach it again".formatted(name()));
+      throw new StorageException.Unavailable(
+          "volume %s is closed; attach it again".formatted(name()));
     }
     checkRange(offset, lengthBytes);
   }

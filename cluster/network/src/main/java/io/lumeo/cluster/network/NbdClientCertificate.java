@@ -3,7 +3,6 @@ package io.lumeo.cluster.network;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -36,9 +35,8 @@ public final class NbdClientCertificate {
     /// Returns the new certificate and the CA's, in PEM format.
     ///
     /// @throws IOException if a pool's CA cannot be read
-    /// @throws StorageSystemException if a cluster's CA is unavailable
-    String issue(JoinRequest.IssueNbdClientCertificate request)
-        throws StorageSystemException, IOException;
+    /// @throws StorageException if a cluster's CA is unavailable
+    String issue(JoinRequest.IssueNbdClientCertificate request) throws IOException;
   }
 
   /// Parses an existing certificate.
@@ -51,9 +49,9 @@ public final class NbdClientCertificate {
   /// Creates a key, which the issuer never sees, and its certificate.
   ///
   /// @throws IOException if a pool's CA cannot be read
-  /// @throws StorageSystemException if a cluster's CA is unavailable
+  /// @throws StorageException if a cluster's CA is unavailable
   public static NbdClientCertificate create(String client, Duration validFor, Issuer issuer)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var keys = PemCodec.newKeyPair();
     var request =
         new JoinRequest.IssueNbdClientCertificate(PemCodec.of(keys.getPublic()), client, validFor);
@@ -69,9 +67,9 @@ public final class NbdClientCertificate {
   /// Creates another certificate for the same key.
   ///
   /// @throws IOException if a pool's CA cannot be read
-  /// @throws StorageSystemException if a cluster's CA is unavailable
+  /// @throws StorageException if a cluster's CA is unavailable
   public NbdClientCertificate renew(String client, Duration validFor, Issuer issuer)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var request =
         new JoinRequest.IssueNbdClientCertificate(
             PemCodec.of(certificate.getPublicKey()), client, validFor);

@@ -124,7 +124,7 @@ final class DatanodeDiskManager {
         onOpened.accept(open(disk, 0));
       } catch (IOException e) {
         var added = names(fresh.subList(0, fresh.indexOf(disk)));
-        throw new StorageException.Failed(
+        throw new StorageException.Unavailable(
             "cannot open disk %s: %s; added so far: %s; fix the problem and retry"
                 .formatted(
                     disk.name(),

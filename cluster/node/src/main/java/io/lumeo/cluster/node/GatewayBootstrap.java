@@ -129,7 +129,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
   private static void requireWritable(Path logs) throws IOException {
     Files.createDirectories(logs);
     if (!Files.isWritable(logs) || Files.getFileStore(logs).getUsableSpace() == 0) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "%s is full or not writable, so entries are dropped; check 'log_dir' and its disk"
               .formatted(logs));
     }

@@ -223,7 +223,7 @@ public final class LocalCluster {
     if (halted.isPresent()) {
       // Waiting does not help after a rollback.
       throw status.problem(ProblemCode.ROLLBACK_DETECTED).isPresent()
-          ? new StorageException.Failed(halted.get().message())
+          ? new StorageException.Unavailable(halted.get().message())
           : new ClusterException(ClusterException.Code.BUSY, halted.get().message());
     }
     var present = new HashSet<String>();
@@ -277,7 +277,7 @@ public final class LocalCluster {
   /// Waits until the leader considers all nodes up.
   ///
   /// @param wanted ends the wait when it returns false
-  /// @throws StorageException.Failed with the missing nodes after `timeout`
+  /// @throws StorageException.Unavailable with the missing nodes after `timeout`
   public void awaitReady(Duration timeout, BooleanSupplier wanted) throws IOException {
     var retries = new RetryWindow(timeout, Duration.ofMillis(100));
     try (var admin = ClusterAdminClient.open(directory.credentials())) {
@@ -293,7 +293,7 @@ public final class LocalCluster {
           reason = String.valueOf(e.getMessage());
         }
       } while (wanted.getAsBoolean() && retries.awaitNextAttempt());
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the cluster in %s is not ready: %s".formatted(directory.path(), reason));
     }
   }

@@ -75,7 +75,7 @@ public final class MasterStateExporter {
     try {
       return Files.createTempDirectory(parent, "lumeo-export-");
     } catch (IOException e) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "cannot create a temporary directory (%s); set TMPDIR to a writable directory with free space"
               .formatted(e.getMessage()),
           e);

@@ -139,7 +139,7 @@ public final class RestoreDrill {
       }
       without = report.reportedDatanodes().contains(DATANODE) ? others : without;
     } while (retries.awaitNextAttempt());
-    throw new StorageException.Failed(
+    throw new StorageException.Unavailable(
         "restoring the master of the temporary test cluster timed out after "
             + UnitFormat.format(timeout));
   }
@@ -151,7 +151,7 @@ public final class RestoreDrill {
   private void requireNoFatalFailure() throws StorageException {
     var failure = fatal.get();
     if (failure != null) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "a node of the temporary test cluster failed: " + failure.getMessage(), failure);
     }
   }

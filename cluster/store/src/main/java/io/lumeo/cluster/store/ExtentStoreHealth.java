@@ -15,13 +15,14 @@ final class ExtentStoreHealth {
     this.name = name;
   }
 
-  void requireServing() throws StorageException.Failed {
+  void requireServing() throws StorageException.Unavailable {
     var cause = failure.get();
     if (cause != null) {
       throw stoppedError(cause);
     }
     if (closed) {
-      throw new StorageException.Failed("the store %s is closed; open it again".formatted(name));
+      throw new StorageException.Unavailable(
+          "the store %s is closed; open it again".formatted(name));
     }
   }
 
@@ -30,7 +31,7 @@ final class ExtentStoreHealth {
   }
 
   /// Stops the store and returns an exception that names the first failure.
-  StorageException.Failed fail(Throwable cause) {
+  StorageException.Unavailable fail(Throwable cause) {
     var first = failure.compareAndExchange(null, cause);
     return stoppedError(first == null ? cause : first);
   }
@@ -39,8 +40,8 @@ final class ExtentStoreHealth {
     closed = true;
   }
 
-  private StorageException.Failed stoppedError(Throwable cause) {
-    return new StorageException.Failed(
+  private StorageException.Unavailable stoppedError(Throwable cause) {
+    return new StorageException.Unavailable(
         "the store %s has stopped (%s); check its disk and open the store again"
             .formatted(name, cause.getMessage()),
         cause);

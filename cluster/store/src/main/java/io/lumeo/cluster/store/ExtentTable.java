@@ -176,7 +176,7 @@ final class ExtentTable {
     var device = row.device;
     try {
       return query.apply(device == null ? open(pid) : device);
-    } catch (StorageException.Failed e) {
+    } catch (StorageException.Unavailable e) {
       throw row.equals(rows.get(pid)) ? e : notFound(pid);
     }
   }

@@ -74,14 +74,14 @@ final class GroupCommitter {
     }
   }
 
-  void requireServing() throws StorageException.Failed {
+  void requireServing() throws StorageException.Unavailable {
     health.requireServing();
     if (hasPoolFailed()) {
       throw health.fail(new IOException("a metadata update failed"));
     }
   }
 
-  private void requireServing(StorageException refusal) throws StorageException.Failed {
+  private void requireServing(StorageException refusal) throws StorageException.Unavailable {
     if (hasPoolFailed()) {
       throw health.fail(refusal);
     }

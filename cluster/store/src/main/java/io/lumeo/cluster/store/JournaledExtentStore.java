@@ -25,8 +25,8 @@ import java.util.function.Predicate;
 /// write-ahead log that reduces a flush to one write. See `docs/design/cluster-store.md` for the
 /// design and formats.
 ///
-/// Thread-safe. The store stops serving after [StorageException.Failed]; reopening it recovers all
-/// flushed data.
+/// Thread-safe. The store stops serving after [StorageException.Unavailable]; reopening it recovers
+/// all flushed data.
 public final class JournaledExtentStore implements ExtentStore {
   private static final System.Logger LOG = System.getLogger(JournaledExtentStore.class.getName());
 

@@ -109,12 +109,12 @@ final class WritebackThrottle {
   private void finishInBackground() {
     try {
       finishRound();
-    } catch (StorageException.Failed _) {
+    } catch (StorageException.Unavailable _) {
       // The store has stopped, and reports the cause to its next caller.
     }
   }
 
-  private void finishRound() throws StorageException.Failed {
+  private void finishRound() throws StorageException.Unavailable {
     running.lock();
     try {
       health.requireServing(); // after a failed flush, another might succeed without the lost pages

@@ -154,7 +154,7 @@ class JournaledExtentStoreTest {
     store.close();
     store.close();
 
-    assertThatThrownBy(store::flush).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(store::flush).isInstanceOf(StorageException.Unavailable.class);
     open(8).close();
   }
 

@@ -89,7 +89,8 @@ class StoreCrashTest {
     var kind = random.nextBoolean() ? DiskFault.Operation.WRITE : DiskFault.Operation.FLUSH;
     disks.inject(DiskFault.atNth(kind, random.nextInt(1, 40)));
 
-    assertThatThrownBy(() -> workload.steps(10_000)).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(() -> workload.steps(10_000))
+        .isInstanceOf(StorageException.Unavailable.class);
 
     assertThatThrownBy(store::flush).hasMessageContaining("injected error");
     store.close();

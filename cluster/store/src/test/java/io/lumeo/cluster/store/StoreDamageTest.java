@@ -151,8 +151,8 @@ class StoreDamageTest {
     }
 
     assertThatThrownBy(() -> store.read(1, 0, filled(1, 0)))
-        .isInstanceOf(StorageException.Failed.class);
-    assertThatThrownBy(store::flush).isInstanceOf(StorageException.Failed.class);
+        .isInstanceOf(StorageException.Unavailable.class);
+    assertThatThrownBy(store::flush).isInstanceOf(StorageException.Unavailable.class);
     assertThatThrownBy(disks::open).isInstanceOf(StorageException.Damaged.class);
   }
 

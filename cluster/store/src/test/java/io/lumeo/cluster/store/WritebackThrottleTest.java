@@ -40,7 +40,8 @@ class WritebackThrottleTest {
     var store = files.open(Runnable::run);
     files.disk(ExtentStoreFileType.DATA).inject(DiskFault.atNth(DiskFault.Operation.FLUSH, 1));
 
-    assertThatThrownBy(() -> writeScattered(store)).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(() -> writeScattered(store))
+        .isInstanceOf(StorageException.Unavailable.class);
     assertThatThrownBy(store::flush).hasMessageContaining("injected error");
   }
 

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.ClusterBackupKind;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.backup.ClusterBackupSummary;
@@ -26,7 +27,6 @@ import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 /// its storage system. A change returns once the masters have committed it; [#status] shows the
 /// resulting background work.
 ///
-/// All methods throw [StorageSystemException.Unreachable] if there is no leader, except [#status]
-/// and [#node], which need only one master. Thread-safe.
+/// All methods throw [StorageException.Unavailable] if there is no leader, except [#status] and
+/// [#node], which need only one master. Thread-safe.
 public final class ClusterAdmin {
   private static final Duration ADD_DISKS_TIMEOUT = Duration.ofMinutes(2);
 
@@ -56,25 +56,25 @@ public final class ClusterAdmin {
 
   /// Returns the admin interface of a system.
   ///
-  /// @throws StorageSystemException.Unsupported if it is not a cluster
-  public static ClusterAdmin of(StorageSystem system) throws StorageSystemException {
+  /// @throws StorageException.Unsupported if it is not a cluster
+  public static ClusterAdmin of(StorageSystem system) throws StorageException {
     return system
         .extension(ClusterAdmin.class)
-        .orElseThrow(() ->
-            new StorageSystemException.Unsupported("%s is not a cluster".formatted(system.name())));
+        .orElseThrow(
+            () -> new StorageException.Unsupported("%s is not a cluster".formatted(system.name())));
   }
 
   /// Returns the cluster status.
   ///
-  /// @throws StorageSystemException.Unreachable if no master responds
-  public ClusterView status() throws StorageSystemException {
+  /// @throws StorageException.Unavailable if no master responds
+  public ClusterView status() throws StorageException {
     return status(List.of());
   }
 
   /// Like [#status()], with options that make the commands of remedies select this cluster.
   ///
-  /// @throws StorageSystemException.Unreachable if no master responds
-  public ClusterView status(List<String> commandOptions) throws StorageSystemException {
+  /// @throws StorageException.Unavailable if no master responds
+  public ClusterView status(List<String> commandOptions) throws StorageException {
     var status = masters.status();
     var problems =
         status.problems().stream()
@@ -92,15 +92,15 @@ public final class ClusterAdmin {
 
   /// Returns each disk's tier, and the content of the performance tiers.
   ///
-  /// @throws StorageSystemException.Unreachable if there is no leader
-  public TierReport tiers() throws StorageSystemException {
+  /// @throws StorageException.Unavailable if there is no leader
+  public TierReport tiers() throws StorageException {
     return TierReport.of(masters.status(), masters.volumes(false).volumes());
   }
 
   /// The TCP ports on which the running gateways serve NBD.
   ///
-  /// @throws StorageSystemException.Unreachable if no master responds
-  public List<NbdTlsListener> nbdListeners() throws StorageSystemException {
+  /// @throws StorageException.Unavailable if no master responds
+  public List<NbdTlsListener> nbdListeners() throws StorageException {
     return masters.status().gateways().stream()
         .filter(ClusterStatus.GatewayInfo::up)
         .flatMap(gateway -> Stream.ofNullable(gateway.tls()))
@@ -109,15 +109,15 @@ public final class ClusterAdmin {
 
   /// The UUID in the names of the cluster's certificate authorities.
   ///
-  /// @throws StorageSystemException if the credentials cannot be read
-  public String authorityUuid() throws StorageSystemException {
+  /// @throws StorageException if the credentials cannot be read
+  public String authorityUuid() throws StorageException {
     return masters.withClient("read the credentials", client -> client.credentials().clusterUuid());
   }
 
   /// Returns a new certificate for an NBD client and the CA's, in PEM format.
   ///
-  /// @throws StorageSystemException if the leader is unreachable or rejects the request
-  public String issue(JoinRequest.IssueNbdClientCertificate request) throws StorageSystemException {
+  /// @throws StorageException if the leader is unreachable or rejects the request
+  public String issue(JoinRequest.IssueNbdClientCertificate request) throws StorageException {
     return masters
         .withClient("issue a client certificate", client -> client.call(request))
         .certificate();
@@ -125,22 +125,22 @@ public final class ClusterAdmin {
 
   /// Returns the status of one node.
   ///
-  /// @throws StorageSystemException.NotFound if there is none of that name
-  public NodeView node(String name) throws StorageSystemException {
+  /// @throws StorageException.NotFound if there is none of that name
+  public NodeView node(String name) throws StorageException {
     return status().node(name);
   }
 
   /// Returns the extent table of the volume or snapshot with this UUID.
   ///
-  /// @throws StorageSystemException.NotFound if it does not exist
-  public List<ExtentView> extents(String volume) throws StorageSystemException {
+  /// @throws StorageException.NotFound if it does not exist
+  public List<ExtentView> extents(String volume) throws StorageException {
     return masters.extents(volume).stream().map(ExtentView::of).toList();
   }
 
   /// Returns up to 10,000 extents of a volume that have no available replica.
   ///
-  /// @throws StorageSystemException.Unreachable if there is no leader
-  public List<ExtentView> unreadable(String volume) throws StorageSystemException {
+  /// @throws StorageException.Unavailable if there is no leader
+  public List<ExtentView> unreadable(String volume) throws StorageException {
     return masters
         .call("list the unreadable extents", new ClusterAdminRequest.ListUnreadableExtents(volume))
         .extents()
@@ -154,10 +154,10 @@ public final class ClusterAdmin {
   ///
   /// @param discard whether they read as zeroes from now on; otherwise reads fail until a replica
   ///   returns
-  /// @throws StorageSystemException.Refused if the volume is in use, or one of the extents has a
-  ///   replica again
+  /// @throws StorageException.Refused if the volume is in use, or one of the extents has a replica
+  ///   again
   public List<ExtentView> salvage(String volume, List<ExtentView> extents, boolean discard)
-      throws StorageSystemException {
+      throws StorageException {
     for (var pids :
         extents.stream()
             .map(ExtentView::pid)
@@ -170,12 +170,10 @@ public final class ClusterAdmin {
 
   /// Creates a single-use join token for this role.
   ///
-  /// @throws StorageSystemException.InvalidArgument if `validFor` is not positive
-  public String createToken(PeerIdentity.Role role, Duration validFor)
-      throws StorageSystemException {
+  /// @throws StorageException.InvalidArgument if `validFor` is not positive
+  public String createToken(PeerIdentity.Role role, Duration validFor) throws StorageException {
     if (!validFor.isPositive()) {
-      throw new StorageSystemException.InvalidArgument(
-          "the token lifetime must be positive, such as 1h");
+      throw new StorageException.InvalidArgument("the token lifetime must be positive, such as 1h");
     }
     return masters.withClient(
         "create a token",
@@ -188,9 +186,9 @@ public final class ClusterAdmin {
 
   /// Starts or ends maintenance or decommissioning, and returns the updated datanode.
   ///
-  /// @throws StorageSystemException.NotFound if the node does not exist
-  /// @throws StorageSystemException.InvalidArgument if it is not a datanode
-  public NodeView setMode(String node, NodeMode mode) throws StorageSystemException {
+  /// @throws StorageException.NotFound if the node does not exist
+  /// @throws StorageException.InvalidArgument if it is not a datanode
+  public NodeView setMode(String node, NodeMode mode) throws StorageException {
     requireDatanode(node);
     masters.call("change the mode of " + node, new ClusterAdminRequest.SetMode(node, mode));
     return node(node);
@@ -198,8 +196,8 @@ public final class ClusterAdmin {
 
   /// Removes a node, revokes its certificate, and returns its last state.
   ///
-  /// @throws StorageSystemException.Refused if data or the quorum would be lost
-  public NodeView remove(String node) throws StorageSystemException {
+  /// @throws StorageException.Refused if data or the quorum would be lost
+  public NodeView remove(String node) throws StorageException {
     var action = "remove the node " + node;
     var known = node(node);
     if (known.role() == PeerIdentity.Role.MASTER) {
@@ -216,10 +214,10 @@ public final class ClusterAdmin {
   /// Revokes all certificates issued to `peer` so far, effective within seconds. The name can
   /// rejoin with a new token.
   ///
-  /// @throws StorageSystemException.NotFound if the node or administrator does not exist
-  /// @throws StorageSystemException.Refused for the caller itself, and for a master that is still a
+  /// @throws StorageException.NotFound if the node or administrator does not exist
+  /// @throws StorageException.Refused for the caller itself, and for a master that is still a
   ///   member
-  public void revoke(PeerIdentity peer) throws StorageSystemException {
+  public void revoke(PeerIdentity peer) throws StorageException {
     var action = "revoke the certificate of " + peer.id();
     var known = new LinkedHashSet<>(List.of(PeerIdentity.FIRST_ADMIN));
     status().nodes().forEach(node -> known.add(new PeerIdentity(node.role(), node.name())));
@@ -230,7 +228,7 @@ public final class ClusterAdmin {
     if (!known.contains(peer)) {
       var names =
           known.stream().filter(it -> it.role() == peer.role()).map(PeerIdentity::id).toList();
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "%s does not exist in that role; known names: [%s]"
               .formatted(peer.id(), String.join(", ", names)));
     }
@@ -239,8 +237,8 @@ public final class ClusterAdmin {
 
   /// Lists the nodes whose certificates have expired and that await approval.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public List<PendingRenewal> pendingRenewals() throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public List<PendingRenewal> pendingRenewals() throws StorageException {
     return masters
         .call("list the pending renewals", new ClusterAdminRequest.ListPendingRenewals())
         .renewals();
@@ -248,8 +246,8 @@ public final class ClusterAdmin {
 
   /// Approves and returns the given renewals. The nodes fetch their certificates within seconds.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public List<PendingRenewal> approve(List<PendingRenewal> renewals) throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public List<PendingRenewal> approve(List<PendingRenewal> renewals) throws StorageException {
     masters.call(
         "approve the renewals",
         new ClusterAdminRequest.ApproveRenewals(
@@ -259,15 +257,15 @@ public final class ClusterAdmin {
 
   /// Returns the leader's time.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public ClusterTime time() throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public ClusterTime time() throws StorageException {
     return masters.call("read the leader's clock", new ClusterAdminRequest.GetTime());
   }
 
   /// Trusts the leader's clock, which must show about `wall`, and returns its time.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public ClusterTime acceptClock(Instant wall) throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public ClusterTime acceptClock(Instant wall) throws StorageException {
     masters.call("accept the leader's clock", new ClusterAdminRequest.AcceptClock(wall));
     return time();
   }
@@ -276,9 +274,9 @@ public final class ClusterAdmin {
   ///
   /// @param address its request address, `host:port`
   /// @param raftAddress its Raft address
-  /// @throws StorageSystemException if the leader is unreachable or rejects the change
+  /// @throws StorageException if the leader is unreachable or rejects the change
   public NodeView addMaster(String node, String address, String raftAddress)
-      throws StorageSystemException {
+      throws StorageException {
     masters.call(
         "add the master " + node,
         new ClusterAdminRequest.AddMaster(
@@ -288,8 +286,8 @@ public final class ClusterAdmin {
 
   /// Starts or stops moving replicas until the datanodes are evenly full.
   ///
-  /// @throws StorageSystemException.Unreachable if there is no leader
-  public ClusterView rebalance(boolean running) throws StorageSystemException {
+  /// @throws StorageException.Unavailable if there is no leader
+  public ClusterView rebalance(boolean running) throws StorageException {
     masters.call("start or stop the rebalance", new ClusterAdminRequest.Rebalance(running));
     return status();
   }
@@ -297,10 +295,10 @@ public final class ClusterAdmin {
   /// Limits the repair bandwidth per target datanode.
   ///
   /// @param bytesPerSecond 0 for no limit
-  /// @throws StorageSystemException.InvalidArgument if it is negative
-  public ClusterView limitRepair(long bytesPerSecond) throws StorageSystemException {
+  /// @throws StorageException.InvalidArgument if it is negative
+  public ClusterView limitRepair(long bytesPerSecond) throws StorageException {
     if (bytesPerSecond < 0) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "the repair rate limit must not be negative; use 0 for no limit");
     }
     masters.call("limit the repair rate", new ClusterAdminRequest.LimitRepair(bytesPerSecond));
@@ -309,17 +307,17 @@ public final class ClusterAdmin {
 
   /// Runs a space accounting scan and waits for it.
   ///
-  /// @throws StorageSystemException.Unreachable if there is no leader
-  public ClusterView scan() throws StorageSystemException {
+  /// @throws StorageException.Unavailable if there is no leader
+  public ClusterView scan() throws StorageException {
     masters.call("scan the cluster's space usage", new ClusterAdminRequest.ScanSpace());
     return status();
   }
 
   /// Starts, stops or queries a datanode's scrub, and returns its progress.
   ///
-  /// @throws StorageSystemException.NotFound if the node does not exist
-  /// @throws StorageSystemException.InvalidArgument if it is not a datanode
-  public ScrubView scrub(String node, ScrubAction action) throws StorageSystemException {
+  /// @throws StorageException.NotFound if the node does not exist
+  /// @throws StorageException.InvalidArgument if it is not a datanode
+  public ScrubView scrub(String node, ScrubAction action) throws StorageException {
     requireDatanode(node);
     var scrub =
         masters.call(
@@ -332,9 +330,9 @@ public final class ClusterAdmin {
   /// Adds the new disks in a running datanode's configuration file. If one fails to open, the
   /// earlier ones stay in use and the error lists them.
   ///
-  /// @throws StorageSystemException.InvalidArgument if the file or a directory is invalid; no disk
-  ///   is added
-  public AddedDisksView addDisks(String node) throws StorageSystemException {
+  /// @throws StorageException.InvalidArgument if the file or a directory is invalid; no disk is
+  ///   added
+  public AddedDisksView addDisks(String node) throws StorageException {
     var address = requireDatanode(node).address();
     var response =
         masters.withClient(
@@ -361,9 +359,8 @@ public final class ClusterAdmin {
   /// Describes why the cluster has too few machines or zones for this erasure code; empty if it has
   /// enough.
   ///
-  /// @throws StorageSystemException.Unreachable if no master responds
-  public Optional<String> shortage(RedundancyPolicy.ErasureCoding code)
-      throws StorageSystemException {
+  /// @throws StorageException.Unavailable if no master responds
+  public Optional<String> shortage(RedundancyPolicy.ErasureCoding code) throws StorageException {
     return ClusterTopology.of(masters.status().datanodes()).placementWarning(code);
   }
 
@@ -373,17 +370,16 @@ public final class ClusterAdmin {
     /// Runs the task.
     ///
     /// @throws IOException if an I/O operation fails
-    /// @throws StorageSystemException if the task is rejected or fails
-    T run(ClusterFileStore files) throws IOException, StorageSystemException;
+    /// @throws StorageException if the task is rejected or fails
+    T run(ClusterFileStore files) throws IOException;
   }
 
   /// Runs a file task that connects directly to the datanodes.
   ///
   /// @param action the action, for error messages: `upload a.txt`
-  /// @throws StorageSystemException if a cluster request fails
+  /// @throws StorageException if a cluster request fails
   /// @throws IOException only for failures outside the cluster
-  public <T> T withFiles(String action, FileTask<T> work)
-      throws StorageSystemException, IOException {
+  public <T> T withFiles(String action, FileTask<T> work) throws IOException {
     try (var files = masters.withClient(action, ClusterFileStore::open)) {
       return work.run(files);
     } catch (ClusterException e) {
@@ -394,39 +390,37 @@ public final class ClusterAdmin {
   /// Lists a page of files without contacting datanodes.
   ///
   /// @param stale whether any master may respond; the page then indicates if it may be outdated
-  /// @throws StorageSystemException.Unreachable if no suitable master responds
-  public FileListingPage listFiles(FileListingQuery query, boolean stale)
-      throws StorageSystemException {
+  /// @throws StorageException.Unavailable if no suitable master responds
+  public FileListingPage listFiles(FileListingQuery query, boolean stale) throws StorageException {
     return masters.withClient(
         "list the files", client -> client.call(new ClusterFileRequest.ListFiles(query, stale)));
   }
 
   /// Converts a file operation failure to the storage model.
-  public static StorageSystemException failure(String action, IOException cause) {
+  public static StorageException failure(String action, IOException cause) {
     return ClusterErrorMapper.of(action, cause);
   }
 
   /// Creates a backup; see [ClusterBackupLocation#create].
   ///
-  /// @throws StorageSystemException if the cluster cannot be read or the backup cannot be written
+  /// @throws StorageException if the cluster cannot be read or the backup cannot be written
   public ClusterBackupSummary backUp(
       ClusterBackupLocation location, ClusterBackupKind kind, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return masters.withClient("take a backup", client -> location.create(kind, client, progress));
   }
 
   /// Queries or advances a restore; see [ClusterAdminRequest.Restore].
   ///
-  /// @throws StorageSystemException.Unreachable if there is no leader
-  public MasterRestoreReport restore(List<String> without) throws StorageSystemException {
+  /// @throws StorageException.Unavailable if there is no leader
+  public MasterRestoreReport restore(List<String> without) throws StorageException {
     return masters.call("get the restore status", new ClusterAdminRequest.Restore(without));
   }
 
   /// Adopts orphan extents as a new volume and returns its UUID; see [ClusterAdminRequest.Adopt].
   ///
-  /// @throws StorageSystemException if the name is invalid or the masters reject the request
-  public String adopt(String orphanId, String name, @Nullable String over)
-      throws StorageSystemException {
+  /// @throws StorageException if the name is invalid or the masters reject the request
+  public String adopt(String orphanId, String name, @Nullable String over) throws StorageException {
     PlanBuilder.checkPortableName(name);
     var uuid = UUID.randomUUID().toString();
     masters.call(
@@ -436,25 +430,25 @@ public final class ClusterAdmin {
 
   /// Recovers files; see [ClusterFileRecovery#run].
   ///
-  /// @throws StorageSystemException if the recovery fails
+  /// @throws StorageException if the recovery fails
   public ClusterFileRecovery.Result recoverFiles(
-      ClusterFileRecovery.Options options, ProgressMonitor progress) throws StorageSystemException {
+      ClusterFileRecovery.Options options, ProgressMonitor progress) throws StorageException {
     return masters.withClient(
         "recover the files", client -> ClusterFileRecovery.run(client, options, progress));
   }
 
   /// Discards orphan extents and returns the updated report; see [ClusterAdminRequest.Discard].
   ///
-  /// @throws StorageSystemException if the leader is unreachable or rejects the request
-  public MasterRestoreReport discard(String orphanId) throws StorageSystemException {
+  /// @throws StorageException if the leader is unreachable or rejects the request
+  public MasterRestoreReport discard(String orphanId) throws StorageException {
     masters.call("discard the orphan extents", new ClusterAdminRequest.Discard(orphanId));
     return restore(List.of());
   }
 
   /// Ends the pause of expiry after a restore, and returns the updated report.
   ///
-  /// @throws StorageSystemException if the leader is unreachable or rejects the request
-  public MasterRestoreReport resumeExpiry() throws StorageSystemException {
+  /// @throws StorageException if the leader is unreachable or rejects the request
+  public MasterRestoreReport resumeExpiry() throws StorageException {
     masters.call("resume expiry", new ClusterAdminRequest.ResumeExpiry());
     return restore(List.of());
   }
@@ -463,10 +457,10 @@ public final class ClusterAdmin {
     return json instanceof List<?> names ? names.stream().map(String::valueOf).toList() : List.of();
   }
 
-  private NodeView requireDatanode(String node) throws StorageSystemException {
+  private NodeView requireDatanode(String node) throws StorageException {
     var known = node(node);
     if (known.role() != PeerIdentity.Role.DATANODE) {
-      throw new StorageSystemException.InvalidArgument("%s is not a datanode".formatted(node));
+      throw new StorageException.InvalidArgument("%s is not a datanode".formatted(node));
     }
     return known;
   }

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
@@ -22,7 +22,7 @@ import java.util.TreeMap;
 record ClusterChangeExecutor(
     String system, MasterConnection masters, ClusterVolumeDataAccessor content) {
   /// Plans the change and asks the masters to validate it and estimate its effect on space.
-  Plan plan(Change change, PlanId id) throws StorageSystemException {
+  Plan plan(Change change, PlanId id) throws StorageException {
     // Read first, so that concurrent changes are ordered after the plan.
     long sequence = masters.get().sequence();
     var builder = buildPlan(change, id, sequence);
@@ -36,15 +36,15 @@ record ClusterChangeExecutor(
   }
 
   private ClusterPlanBuilder buildPlan(Change change, PlanId id, long sequence)
-      throws StorageSystemException {
+      throws StorageException {
     return new ClusterPlanner(masters.uuid(), new ClusterPlanBuilder(id, sequence, masters::find))
         .plan(change);
   }
 
   private static void describe(VolumeSpaceBreakdown.SpaceEffect effect, ClusterPlanBuilder builder)
-      throws StorageSystemException {
+      throws StorageException {
     if (effect.refusal() != null) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "could not %s: %s".formatted(builder.description(), effect.refusal()));
     }
     if (effect.eventualBytes() > 0) {
@@ -64,11 +64,11 @@ record ClusterChangeExecutor(
 
   /// Rebuilds the plan and applies it only if it is unchanged. Changes to other volumes do not
   /// invalidate it, so concurrent clients do not conflict.
-  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     if (!plan.system().equals(system)
         || !PlanId.isValid(plan.id())
         || !plan.pool().equals(masters.uuid())) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), system));
     }
     if (plan.isEmpty()) {
@@ -79,7 +79,7 @@ record ClusterChangeExecutor(
     plan.checkSameAs(builder.plan(system, plan.change(), plan.pool()));
     progress.report(builder.description(), 0, 1);
     if (progress.isCancelled()) {
-      throw new StorageSystemException.Cancelled(
+      throw new StorageException.Cancelled(
           "plan %s was stopped before it could %s".formatted(plan.id(), builder.description()));
     }
     var effects = new ArrayList<>(plan.expected());
@@ -102,13 +102,13 @@ record ClusterChangeExecutor(
         difference(plan, builder));
   }
 
-  private void submit(ClusterPlanBuilder builder) throws StorageSystemException {
+  private void submit(ClusterPlanBuilder builder) throws StorageException {
     try {
       masters.call(
           builder.description(),
           new ClusterAdminRequest.Submit(builder.id().text(), builder.batch().orElseThrow()));
-    } catch (StorageSystemException.Unreachable unreachable) {
-      throw new StorageSystemException.TimedOut(
+    } catch (StorageException.Unavailable unreachable) {
+      throw new StorageException.TimedOut(
           "%s; the change may still have been applied, so check before you retry"
               .formatted(unreachable.getMessage()));
     }
@@ -122,7 +122,7 @@ record ClusterChangeExecutor(
       var before = builder.sizesBefore();
       before.put(SizeDiff.SEQUENCE, plan.sequence());
       return SizeDiff.between(before, after);
-    } catch (StorageSystemException _) {
+    } catch (StorageException _) {
       // The change succeeded; missing sizes in the audit record must not turn it into a failure.
       return SizeDiff.NONE;
     }

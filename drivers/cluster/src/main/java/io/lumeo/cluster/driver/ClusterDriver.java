@@ -1,8 +1,8 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -31,7 +31,7 @@ public final class ClusterDriver implements StorageDriver {
   @Override
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock)
-      throws StorageSystemException {
+      throws StorageException {
     return new ClusterStorageSystem(name, credentials(name, options), null, state, clock);
   }
 
@@ -42,7 +42,7 @@ public final class ClusterDriver implements StorageDriver {
       Path state,
       InstantSource clock,
       VolumeFileSystemInspector host)
-      throws StorageSystemException {
+      throws StorageException {
     return new ClusterStorageSystem(name, credentials(name, options), host, state, clock);
   }
 
@@ -57,10 +57,10 @@ public final class ClusterDriver implements StorageDriver {
   }
 
   private static Path credentials(String name, Map<String, String> options)
-      throws StorageSystemException {
+      throws StorageException {
     var directory = options.getOrDefault(CREDENTIALS, "");
     if (!directory.startsWith("/")) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           ("cluster %s has no credentials; set 'credentials' to the absolute path of an"
                   + " administrator's credentials directory")
               .formatted(name));

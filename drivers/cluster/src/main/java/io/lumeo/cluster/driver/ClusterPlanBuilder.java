@@ -1,9 +1,9 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -51,19 +51,19 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageSystemException {
+  protected VolumeRef volume(String uuid) throws StorageException {
     return catalog().get(uuid).ref();
   }
 
   @Override
-  protected VolumeHolders holders(String uuid) throws StorageSystemException {
+  protected VolumeHolders holders(String uuid) throws StorageException {
     return catalog().get(uuid).holdersOrNone();
   }
 
   /// Ignores what this plan created: the masters recognize a plan that is submitted again.
   @Override
   protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner)
-      throws StorageSystemException {
+      throws StorageException {
     return catalog
         .find(storedName)
         .filter(volume -> !volume.tags().contains(VolumeTags.planTag(id())))
@@ -72,7 +72,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
 
   /// The masters neither serve a volume in the trash nor reserve space for it.
   @Override
-  protected void update(VolumeNameAndTagUpdate update) throws StorageSystemException {
+  protected void update(VolumeNameAndTagUpdate update) throws StorageException {
     var volume = catalog().get(update.uuid());
     Boolean trashed = (update.entersTrash() || update.leavesTrash()) ? update.entersTrash() : null;
     if (trashed != null || volume.trashed()) {
@@ -91,7 +91,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   @Override
-  protected ClusterPlanBuilder remove(String uuid) throws StorageSystemException {
+  protected ClusterPlanBuilder remove(String uuid) throws StorageException {
     var volume = catalog().get(uuid);
     var name = volume.ref().name();
     return requireUnchangedTags(volume)

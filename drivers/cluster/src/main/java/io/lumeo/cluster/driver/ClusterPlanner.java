@@ -1,9 +1,9 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.TrashPlanner;
 import java.util.List;
@@ -20,7 +20,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
     this(pool, builder.catalog(), builder);
   }
 
-  ClusterPlanBuilder plan(Change change) throws StorageSystemException {
+  ClusterPlanBuilder plan(Change change) throws StorageException {
     builder.checkContent(change);
     builder.checkNotAttached(change);
     var creation = new ClusterVolumeCreationPlanner(pool, volumes, builder);
@@ -80,7 +80,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
             + " the file system where it is mounted");
   }
 
-  private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageSystemException {
+  private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageException {
     var volume = writable(change.volume());
 
     if (change.fileSystem() == Change.FileSystemResize.GROW) {
@@ -96,8 +96,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
             .note("clients see the new size when they reconnect; the file system is not resized");
   }
 
-  private ClusterPlanBuilder setOptions(Change.SetVolumeOptions change)
-      throws StorageSystemException {
+  private ClusterPlanBuilder setOptions(Change.SetVolumeOptions change) throws StorageException {
     var volume = volumes.get(change.volume());
     var old = volume.options().counts();
     var counts = ClusterVolumeOptions.parseChange(old, change.options());
@@ -132,7 +131,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
   }
 
   private ClusterPlanBuilder rollBack(Change.RollBack change, ClusterVolumeCreationPlanner creation)
-      throws StorageSystemException {
+      throws StorageException {
     var volume = writable(change.volume());
     var snapshot = volumes.get(change.snapshot());
     builder.requireVolume(volume).require("'%s' has UUID %s", snapshot.name(), snapshot.uuid());
@@ -156,7 +155,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
   /// prevents that and is rejected while a lease is held, so this rolls back to the current
   /// content.
   private ClusterPlanBuilder fenceGateways(String uuid, ClusterVolumeCreationPlanner creation)
-      throws StorageSystemException {
+      throws StorageException {
     var volume = writable(uuid);
     var name = "lumeo-fence-" + volume.uuid();
     creation.snapshots(
@@ -170,7 +169,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
         .note("clients that are connected now lose access to the volume; new clients can connect");
   }
 
-  private ClusterPlanBuilder trim(Change.Trim change) throws StorageSystemException {
+  private ClusterPlanBuilder trim(Change.Trim change) throws StorageException {
     var volume = writable(change.volume());
     return builder
         .requireVolume(volume)
@@ -180,8 +179,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
             "to reclaim the space of deleted files, trim the volume on the host where it is mounted");
   }
 
-  private ClusterPlanBuilder updateHolders(Change.UpdateHolders change)
-      throws StorageSystemException {
+  private ClusterPlanBuilder updateHolders(Change.UpdateHolders change) throws StorageException {
     var volume = volumes.get(change.volume());
     return builder
         .updateHolders(change)
@@ -198,7 +196,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
         .orElse(builder);
   }
 
-  private VolumeInfo writable(String uuid) throws StorageSystemException {
+  private VolumeInfo writable(String uuid) throws StorageException {
     builder.checkWritable(uuid);
     return volumes.get(uuid);
   }

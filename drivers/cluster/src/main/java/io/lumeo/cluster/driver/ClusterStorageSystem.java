@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
@@ -15,7 +16,6 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
@@ -109,7 +109,7 @@ final class ClusterStorageSystem implements StorageSystem {
   // --- inventory
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return scan().inventory();
   }
 
@@ -121,13 +121,13 @@ final class ClusterStorageSystem implements StorageSystem {
 
   /// Also true without a leader, because only the leader reports the pause.
   @Override
-  public boolean isExpiryPaused() throws StorageSystemException {
+  public boolean isExpiryPaused() throws StorageException {
     var status = masters.status();
     return status.stale()
         || status.problems().stream().anyMatch(it -> it.code() == ProblemCode.EXPIRY_PAUSED);
   }
 
-  private ClusterScan scan() throws StorageSystemException {
+  private ClusterScan scan() throws StorageException {
     var isQuick = false;
     try {
       var status = masters.status();
@@ -150,7 +150,7 @@ final class ClusterStorageSystem implements StorageSystem {
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     var scan = scan();
     var spaces =
         spaces(scan.volumes().values()).stream()
@@ -181,8 +181,7 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   /// Only a serving leader lists the rules.
-  private List<DirectoryStorageRule> directoryRules(ClusterStatus status)
-      throws StorageSystemException {
+  private List<DirectoryStorageRule> directoryRules(ClusterStatus status) throws StorageException {
     return status.stale() || status.haltReason().isPresent()
         ? List.of()
         : masters.withClient(
@@ -192,19 +191,19 @@ final class ClusterStorageSystem implements StorageSystem {
 
   /// Returns only pool usage: volume usage changes with scans and is part of the inventory.
   @Override
-  public List<UsageSample> usage() throws StorageSystemException {
+  public List<UsageSample> usage() throws StorageException {
     return List.of(new ClusterInventoryMapper(masters.status()).usage());
   }
 
   @Override
-  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+  public IoSample ioCounters(Inventory seen) throws StorageException {
     var nodes = NodeView.all(masters.status());
     return masters.withClient(
         "read the I/O counters", client -> new ClusterIoReader(client.credentials()).read(nodes));
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageException {
     var scan = scan();
     if (uuid.equals(scan.status().uuid())) {
       return new ClusterInventoryMapper(scan.status()).details();
@@ -216,7 +215,7 @@ final class ClusterStorageSystem implements StorageSystem {
     return uuid -> Optional.ofNullable(scan.volumes().get(uuid));
   }
 
-  private VolumeInfo volume(String uuid) throws StorageSystemException {
+  private VolumeInfo volume(String uuid) throws StorageException {
     VolumeLookup live = masters::find;
     return live.get(uuid);
   }
@@ -224,7 +223,7 @@ final class ClusterStorageSystem implements StorageSystem {
   // --- space
 
   @Override
-  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return spaces(masters.volumes(false).volumes());
   }
 
@@ -240,7 +239,7 @@ final class ClusterStorageSystem implements StorageSystem {
   /// children, but not how many of those reach its grandchildren.
   @Override
   public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var bytes = new HashMap<String, Long>();
     for (var set : sets.entrySet()) {
       var uuid = set.getValue().iterator().next();
@@ -254,7 +253,7 @@ final class ClusterStorageSystem implements StorageSystem {
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     masters.call("scan the cluster's space usage", new ClusterAdminRequest.ScanSpace());
     return masters.volumes(false).volumes().stream()
         .filter(volume -> volumes.contains(volume.uuid()) && volume.uniqueBytes() >= 0)
@@ -262,7 +261,7 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
+  public SpaceUsageExplanation explain(String volume) throws StorageException {
     masters.call("scan the cluster's space usage", new ClusterAdminRequest.ScanSpace());
     var explanation =
         masters.call("explain a volume", new ClusterAdminRequest.ExplainSpace(volume));
@@ -272,20 +271,20 @@ final class ClusterStorageSystem implements StorageSystem {
   // --- content
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     return content.delta(volume(snapshot), base == null ? null : volume(base));
   }
 
   /// No client can write to a snapshot of a cluster.
   @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     var found = volume(snapshot);
     return found.snapshot() ? List.of(new VolumeRange(0, found.sizeBytes())) : List.of();
   }
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     var found = volume(volume);
     BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
     return content.open(found, parts);
@@ -293,9 +292,9 @@ final class ClusterStorageSystem implements StorageSystem {
 
   @Override
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     if (host == null) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "no host is available to inspect the volumes of this pool",
           RemedyAction.MOUNT_VOLUME
               .of()
@@ -324,12 +323,12 @@ final class ClusterStorageSystem implements StorageSystem {
 
   /// Retries briefly, because the release of a holder that has just exited takes a moment.
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     var retries = new RetryWindow(Duration.ofSeconds(2), Duration.ofMillis(100));
     while (true) {
       try {
         return changes.plan(change, newPlanId());
-      } catch (StorageSystemException.Busy inUse) {
+      } catch (StorageException.Busy inUse) {
         if (change.disruptedVolumes().isEmpty() || !retries.awaitNextAttempt()) {
           throw inUse;
         }
@@ -338,7 +337,7 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     var scan = lastScan;
     if (scan == null) {
       return StorageSystem.super.preview(change);
@@ -351,19 +350,19 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     return changes.apply(plan, progress);
   }
 
   /// Returns only the clones left by killed inspections. The locks are local; a clone that another
   /// machine is inspecting is protected by its lease.
   @Override
-  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
     return unfinishedPlans(inventory());
   }
 
   @Override
-  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
     var idle =
         seen.volumes().stream()
             .filter(volume -> volume.tags().contains(VolumeTags.VERIFY) && !volume.open())
@@ -377,8 +376,7 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
     return inspections().removeLeftover(plan);
   }
 }

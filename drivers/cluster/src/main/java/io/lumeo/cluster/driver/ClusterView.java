@@ -1,9 +1,9 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemView;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -76,13 +76,13 @@ public record ClusterView(
 
   /// The node of that name.
   ///
-  /// @throws StorageSystemException.NotFound if there is none
-  public NodeView node(String name) throws StorageSystemException.NotFound {
+  /// @throws StorageException.NotFound if there is none
+  public NodeView node(String name) throws StorageException.NotFound {
     return nodes.stream()
         .filter(node -> node.name().equals(name))
         .findFirst()
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "node '%s' does not exist; known nodes: %s"
                     .formatted(
                         HumanFormat.sanitize(name),

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param pool the cluster UUID
 record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder builder) {
-  ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageSystemException {
+  ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageException {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();
     }
@@ -36,7 +36,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
 
   private ClusterPlanBuilder create(
       String name, long sizeBytes, ClusterVolumeChange.Options options, SortedSet<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     PlanBuilder.checkSize(sizeBytes);
     var size = HumanFormat.bytes(sizeBytes);
     return builder
@@ -48,12 +48,12 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
         .expect("an empty volume '%s' of %s", name, size);
   }
 
-  ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageSystemException {
+  ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageException {
     var snapshots = new ArrayList<ClusterVolumeChange.SnapshotSpec>();
     var title = "take %d snapshots at one point in time".formatted(changes.size());
     for (var change : changes) {
       if (change.store() != null) {
-        throw new StorageSystemException.Unsupported(
+        throw new StorageException.Unsupported(
             "cluster snapshots are thin and need no copy-on-write store; omit the store size");
       }
 
@@ -75,7 +75,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
     return builder.step(title, new ClusterVolumeChange.Snapshot(snapshots));
   }
 
-  ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageSystemException {
+  ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageException {
     if (change.setsQuota()) {
       throw unsupportedAttribute();
     }
@@ -103,7 +103,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
 
   private ClusterPlanBuilder addCloneStep(
       VolumeInfo source, String name, @Nullable Boolean thick, SortedSet<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     return builder
         .requireVolume(source)
         .step(
@@ -114,7 +114,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
 
   /// A replicated snapshot starts as a clone of the previous one and is tagged as incomplete until
   /// it is sealed.
-  ClusterPlanBuilder beginCopy(Change.BeginCopy change) throws StorageSystemException {
+  ClusterPlanBuilder beginCopy(Change.BeginCopy change) throws StorageException {
     checkPool(change.pool());
 
     var copy = builder.newCopy(change);
@@ -128,7 +128,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  ClusterPlanBuilder sealCopy(String uuid, boolean complete) throws StorageSystemException {
+  ClusterPlanBuilder sealCopy(String uuid, boolean complete) throws StorageException {
     var volume = volumes.get(uuid);
     var incomingTags =
         volume.tags().stream().filter(tag -> VolumeTags.isIncompleteCopy(List.of(tag))).toList();
@@ -151,15 +151,15 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
         .expect("'%s' is a read-only snapshot", volume.name());
   }
 
-  private void checkPool(String uuid) throws StorageSystemException.NotFound {
+  private void checkPool(String uuid) throws StorageException.NotFound {
     if (!pool.equals(uuid)) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
     }
   }
 
-  private static StorageSystemException unsupportedAttribute() {
-    return new StorageSystemException.Unsupported(
+  private static StorageException unsupportedAttribute() {
+    return new StorageException.Unsupported(
         "cluster volumes do not support encryption, quotas or external origins");
   }
 }

@@ -2,11 +2,11 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.TemporaryNbdServer;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -24,14 +24,13 @@ record ClusterVolumeDataAccessor(MasterConnection masters) {
   /// A task that uses the NBD address of a volume.
   @FunctionalInterface
   interface NbdTask<T> {
-    T run(String address) throws StorageSystemException;
+    T run(String address) throws StorageException;
   }
 
   /// Transfers no data: the datanodes report which blocks differ.
   ///
   /// @param base null to compare with an empty volume
-  SnapshotDelta delta(VolumeInfo snapshot, @Nullable VolumeInfo base)
-      throws StorageSystemException {
+  SnapshotDelta delta(VolumeInfo snapshot, @Nullable VolumeInfo base) throws StorageException {
     var written = new ArrayList<VolumeRange>();
     var emptied = new ArrayList<VolumeRange>();
     try (var gateway = EmbeddedGateway.start(masters);
@@ -56,17 +55,16 @@ record ClusterVolumeDataAccessor(MasterConnection masters) {
     }
   }
 
-  private static String uuidOfSnapshot(VolumeInfo snapshot) throws StorageSystemException {
+  private static String uuidOfSnapshot(VolumeInfo snapshot) throws StorageException {
     if (!snapshot.snapshot()) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "'%s' is not a snapshot and may change during the comparison; create a snapshot first"
               .formatted(snapshot.name()));
     }
     return snapshot.uuid();
   }
 
-  VolumeRangeChannel open(VolumeInfo volume, List<VolumeRange> parts)
-      throws StorageSystemException {
+  VolumeRangeChannel open(VolumeInfo volume, List<VolumeRange> parts) throws StorageException {
     var gateway = EmbeddedGateway.start(masters);
     try {
       return new BlockDeviceRangeChannel(
@@ -78,7 +76,7 @@ record ClusterVolumeDataAccessor(MasterConnection masters) {
   }
 
   /// Serves a volume on a private Unix socket while `client` runs.
-  <T> T serve(Volume volume, NbdTask<T> client) throws StorageSystemException {
+  <T> T serve(Volume volume, NbdTask<T> client) throws StorageException {
     try (var gateway = EmbeddedGateway.start(masters);
         var device = gateway.open(volume.uuid());
         var server = TemporaryNbdServer.start(device)) {
@@ -92,7 +90,7 @@ record ClusterVolumeDataAccessor(MasterConnection masters) {
   /// read and the hole punch.
   ///
   /// @return the bytes freed per replica
-  long trim(VolumeInfo volume, ProgressMonitor progress) throws StorageSystemException {
+  long trim(VolumeInfo volume, ProgressMonitor progress) throws StorageException {
     var action = "deallocate the zeroed blocks of '%s'".formatted(volume.name());
     try (var gateway = EmbeddedGateway.start(masters);
         var device = gateway.open(volume.uuid())) {
@@ -101,7 +99,7 @@ record ClusterVolumeDataAccessor(MasterConnection masters) {
       for (long at = 0; at < device.sizeBytes(); at += geometry.extentBytes()) {
         progress.report(action, at, device.sizeBytes());
         if (progress.isCancelled()) {
-          throw new StorageSystemException.Cancelled(
+          throw new StorageException.Cancelled(
               "the trim of '%s' was stopped; nothing is lost".formatted(volume.name()));
         }
         for (var data :

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaCounts;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.VolumeOption;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,8 +39,7 @@ final class ClusterVolumeOptions {
   private ClusterVolumeOptions() {}
 
   /// Parses the options of a new volume.
-  static ClusterVolumeChange.Options parse(Map<String, String> given)
-      throws StorageSystemException {
+  static ClusterVolumeChange.Options parse(Map<String, String> given) throws StorageException {
     VolumeOption.check(ALL, given);
     var local = PREFER_LOCAL.valueIn(given);
     var counts = counts(ReplicaCounts.DEFAULT, given);
@@ -54,11 +53,11 @@ final class ClusterVolumeOptions {
 
   /// Parses a change to the options of an existing volume.
   static ReplicaCounts parseChange(ReplicaCounts old, Map<String, String> given)
-      throws StorageSystemException {
+      throws StorageException {
     VolumeOption.check(ALL, given);
     for (var fixed : List.of(THICK, PINNED, PREFER_LOCAL)) {
       if (given.containsKey(fixed.name())) {
-        throw new StorageSystemException.Unsupported(
+        throw new StorageException.Unsupported(
             "the option %s is fixed at creation; only replicas and min-replicas can be changed"
                 .formatted(fixed.name()));
       }
@@ -76,16 +75,16 @@ final class ClusterVolumeOptions {
 
   /// Applies a clone's options to those of its source.
   ///
-  /// @throws StorageSystemException if one is invalid, or differs although it is inherited
+  /// @throws StorageException if one is invalid, or differs although it is inherited
   static ClusterVolumeChange.Options parseClone(
-      ClusterVolumeChange.Options source, Map<String, String> given) throws StorageSystemException {
+      ClusterVolumeChange.Options source, Map<String, String> given) throws StorageException {
     var wanted = parse(given);
     boolean thick = given.containsKey(THICK.name()) ? wanted.thick() : source.thick();
     boolean pinned = source.pinned() && (thick || !given.containsKey(THICK.name()));
     if ((given.containsKey(PINNED.name()) && wanted.pinned() != pinned)
         || (given.containsKey(PREFER_LOCAL.name())
             && !Objects.equals(wanted.preferLocal(), source.preferLocal()))) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "a clone inherits pinned and prefer-local, and its source has %s; omit them, or copy the volume"
               .formatted(format(source)));
     }

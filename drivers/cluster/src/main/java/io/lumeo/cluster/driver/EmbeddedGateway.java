@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.ReplicatedVolume;
 import io.lumeo.cluster.network.ClusterAdminClient;
@@ -8,7 +9,6 @@ import io.lumeo.cluster.network.TlsRpcTransport;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.storage.StorageSystemException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.UUID;
@@ -43,7 +43,7 @@ final class EmbeddedGateway implements Closeable {
     gateway.start();
   }
 
-  static EmbeddedGateway start(MasterConnection masters) throws StorageSystemException {
+  static EmbeddedGateway start(MasterConnection masters) throws StorageException {
     return masters.withClient(
         "query the cluster's masters",
         admin -> new EmbeddedGateway(admin, admin.call(new ClusterAdminRequest.GetStatus(false))));

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
@@ -8,7 +9,6 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest.VolumePage;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -52,12 +52,11 @@ final class MasterConnection {
   }
 
   /// @param action the action, for error messages: `list the volumes`
-  <R extends Record> R call(String action, ClusterAdminRequest<R> request)
-      throws StorageSystemException {
+  <R extends Record> R call(String action, ClusterAdminRequest<R> request) throws StorageException {
     return withClient(action, open -> open.call(request));
   }
 
-  <T> T withClient(String action, ClientTask<T> work) throws StorageSystemException {
+  <T> T withClient(String action, ClientTask<T> work) throws StorageException {
     var open = acquire();
     try {
       return work.run(open);
@@ -69,12 +68,12 @@ final class MasterConnection {
   }
 
   /// The cluster's uuid, as the credentials have it.
-  String uuid() throws StorageSystemException {
+  String uuid() throws StorageException {
     return withClient("read the credentials", open -> open.credentials().clusterUuid());
   }
 
   /// The leader's status; without a leader that of any master, marked as stale.
-  ClusterStatus status() throws StorageSystemException {
+  ClusterStatus status() throws StorageException {
     var action = "query the cluster's masters";
     try {
       return withClient(
@@ -82,7 +81,7 @@ final class MasterConnection {
           open ->
               open.call(
                   new ClusterAdminRequest.GetStatus(false), ELECTION_TIMEOUT, ELECTION_TIMEOUT));
-    } catch (StorageSystemException.Unreachable _) {
+    } catch (StorageException.Unavailable _) {
       // If no master answers at all, this fails in the same way.
       var any = call(action, new ClusterAdminRequest.GetStatus(true));
       return any.stale() && any.masters().leader() != null ? leaderStatusOr(any) : any;
@@ -90,17 +89,17 @@ final class MasterConnection {
   }
 
   /// A master that knows a leader suggests that the first attempt was only slow.
-  private ClusterStatus leaderStatusOr(ClusterStatus stale) throws StorageSystemException {
+  private ClusterStatus leaderStatusOr(ClusterStatus stale) throws StorageException {
     try {
       return call("query the cluster's masters", new ClusterAdminRequest.GetStatus(false));
-    } catch (StorageSystemException.Unreachable _) {
+    } catch (StorageException.Unavailable _) {
       return stale;
     }
   }
 
   /// Lists all volumes and snapshots. The result is consistent unless changes keep arriving; then
   /// each entry is valid at some point during the call, and the sequence is that of the first page.
-  VolumePage volumes(boolean stale) throws StorageSystemException {
+  VolumePage volumes(boolean stale) throws StorageException {
     for (int attempt = 1; ; attempt++) {
       var first = page(null, stale);
       var all = new ArrayList<>(first.volumes());
@@ -117,22 +116,22 @@ final class MasterConnection {
     }
   }
 
-  private VolumePage page(@Nullable String after, boolean stale) throws StorageSystemException {
+  private VolumePage page(@Nullable String after, boolean stale) throws StorageException {
     return call(
         "list the cluster's volumes", new ClusterAdminRequest.ListVolumes(after, PAGE_SIZE, stale));
   }
 
   /// Returns the given volumes and snapshots, skipping missing ones.
-  VolumePage get(String... uuids) throws StorageSystemException {
+  VolumePage get(String... uuids) throws StorageException {
     return call("query the cluster's masters", new ClusterAdminRequest.GetVolumes(List.of(uuids)));
   }
 
-  Optional<VolumeInfo> find(String uuid) throws StorageSystemException {
+  Optional<VolumeInfo> find(String uuid) throws StorageException {
     return get(uuid).volumes().stream().findFirst();
   }
 
   /// The whole table of a volume or snapshot.
-  List<ExtentInfo> extents(String volume) throws StorageSystemException {
+  List<ExtentInfo> extents(String volume) throws StorageException {
     var all = new ArrayList<ExtentInfo>();
     while (true) {
       var page =
@@ -147,11 +146,11 @@ final class MasterConnection {
     }
   }
 
-  private synchronized ClusterAdminClient acquire() throws StorageSystemException {
+  private synchronized ClusterAdminClient acquire() throws StorageException {
     if (client == null) {
       if (Files.notExists(directory)
           || (Files.isReadable(directory) && !NodeCredentials.exist(directory))) {
-        throw new StorageSystemException.NotFound(
+        throw new StorageException.NotFound(
             "%s contains no administrator credentials".formatted(directory),
             RemedyAction.CREATE_CLUSTER
                 .of()
@@ -160,7 +159,7 @@ final class MasterConnection {
       try {
         client = ClusterAdminClient.open(directory);
       } catch (AccessDeniedException e) {
-        throw new StorageSystemException.Denied(
+        throw new StorageException.Denied(
             "cannot read the credentials in %s: permission denied; run this as their owner"
                 .formatted(e.getFile()));
       } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.RpcHandshake;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -10,7 +11,6 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,8 +41,8 @@ public final class RollingUpgrade {
   public interface NodeRestarter {
     /// Restarts the node.
     ///
-    /// @throws StorageSystemException if the restart fails
-    void restart(UpgradeStep step) throws StorageSystemException;
+    /// @throws StorageException if the restart fails
+    void restart(UpgradeStep step) throws StorageException;
   }
 
   /// The settings of an upgrade.
@@ -59,7 +59,7 @@ public final class RollingUpgrade {
   /// Returns the reason to keep waiting, if any.
   @FunctionalInterface
   private interface BlockerCheck {
-    Optional<String> find() throws StorageSystemException;
+    Optional<String> find() throws StorageException;
   }
 
   private final MasterConnection masters;
@@ -73,9 +73,9 @@ public final class RollingUpgrade {
   /// Returns the nodes that run another version, in restart order. Read-only.
   ///
   /// @param all whether to include nodes that already run this version
-  /// @throws StorageSystemException.Refused if a node is down, its version is newer or too old, or
-  ///   a restart would make data unavailable
-  public List<UpgradeStep> plan(boolean all) throws StorageSystemException {
+  /// @throws StorageException.Refused if a node is down, its version is newer or too old, or a
+  ///   restart would make data unavailable
+  public List<UpgradeStep> plan(boolean all) throws StorageException {
     var status = masters.status();
     var steps = new ArrayList<UpgradeStep>();
     requireNone(availabilityBlocker(status));
@@ -97,8 +97,8 @@ public final class RollingUpgrade {
   /// Restarts the nodes of a plan. Datanodes always leave maintenance afterwards, so that the
   /// cluster can repair the data of one that does not return.
   ///
-  /// @throws StorageSystemException.PartiallyApplied with the cause and the remaining nodes
-  public void run(List<UpgradeStep> plan) throws StorageSystemException {
+  /// @throws StorageException.PartiallyApplied with the cause and the remaining nodes
+  public void run(List<UpgradeStep> plan) throws StorageException {
     var remaining = new ArrayList<>(plan);
     try {
       while (!remaining.isEmpty()) {
@@ -118,16 +118,16 @@ public final class RollingUpgrade {
         remaining.removeFirst();
       }
       awaitHealthy();
-    } catch (StorageSystemException cause) {
+    } catch (StorageException cause) {
       var names = remaining.stream().map(UpgradeStep::node).toList();
-      throw new StorageSystemException.PartiallyApplied(
+      throw new StorageException.PartiallyApplied(
           "the upgrade stopped: %s; run it again to resume; nodes left: %s"
               .formatted(cause.getMessage(), names.isEmpty() ? "0" : String.join(", ", names)),
           cause);
     }
   }
 
-  private void upgradeDatanode(UpgradeStep step) throws StorageSystemException {
+  private void upgradeDatanode(UpgradeStep step) throws StorageException {
     var node = step.node();
     long before = incarnation(node);
     try (var _ = new MaintenanceGuard(node)) {
@@ -139,13 +139,13 @@ public final class RollingUpgrade {
   }
 
   /// The leader counts the old process as up for a while, so the new one must outlast that.
-  private void upgradeGateway(UpgradeStep step) throws StorageSystemException {
+  private void upgradeGateway(UpgradeStep step) throws StorageException {
     restart(step);
     long end = System.nanoTime() + masters.status().timings().down().toNanos();
     await(() -> unless(System.nanoTime() - end > 0, "checking that %s stays up", step.node()));
   }
 
-  private void upgradeMaster(UpgradeStep step) throws StorageSystemException {
+  private void upgradeMaster(UpgradeStep step) throws StorageException {
     long committed = masters.status().masters().appliedIndex();
     restart(step);
     await(() -> {
@@ -164,14 +164,14 @@ public final class RollingUpgrade {
     });
   }
 
-  private void restart(UpgradeStep step) throws StorageSystemException {
+  private void restart(UpgradeStep step) throws StorageException {
     var node = step.node();
     var before = handshake(node, step.address());
     settings.restart().restart(step);
     await(() -> {
       var now = handshake(node, step.address());
       if (!now.equals(before) && !now.software().equals(SoftwareVersion.CURRENT)) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "%s restarted with the wrong version, %s; install %s on its machine"
                 .formatted(node, now.software(), SoftwareVersion.CURRENT));
       }
@@ -179,19 +179,19 @@ public final class RollingUpgrade {
     });
   }
 
-  private void awaitHealthy() throws StorageSystemException {
+  private void awaitHealthy() throws StorageException {
     await(() -> {
       var status = masters.status();
       return availabilityBlocker(status).or(() -> repairBlocker(status));
     });
   }
 
-  private void await(BlockerCheck blocker) throws StorageSystemException {
+  private void await(BlockerCheck blocker) throws StorageException {
     var window = new RetryWindow(settings.timeout(), POLL_INTERVAL);
     var lastReason = "";
     while (true) {
       if (settings.cancelled().getAsBoolean()) {
-        throw new StorageSystemException.Cancelled("it was cancelled");
+        throw new StorageException.Cancelled("it was cancelled");
       }
       var found = poll(blocker);
       if (found.isEmpty()) {
@@ -202,16 +202,16 @@ public final class RollingUpgrade {
         settings.progress().accept("    " + lastReason);
       }
       if (!window.awaitNextAttempt()) {
-        throw new StorageSystemException.TimedOut(
+        throw new StorageException.TimedOut(
             "timed out after %s: %s".formatted(UnitFormat.format(settings.timeout()), lastReason));
       }
     }
   }
 
-  private static Optional<String> poll(BlockerCheck blocker) throws StorageSystemException {
+  private static Optional<String> poll(BlockerCheck blocker) throws StorageException {
     try {
       return blocker.find();
-    } catch (StorageSystemException.Unreachable unreachable) {
+    } catch (StorageException.Unavailable unreachable) {
       return Optional.of(String.valueOf(unreachable.getMessage()));
     }
   }
@@ -256,9 +256,9 @@ public final class RollingUpgrade {
     return holds ? Optional.empty() : Optional.of(blocker.formatted(subject));
   }
 
-  private static void requireNone(Optional<String> blocker) throws StorageSystemException {
+  private static void requireNone(Optional<String> blocker) throws StorageException {
     if (blocker.isPresent()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot start the upgrade: %s".formatted(blocker.get()),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
@@ -269,21 +269,21 @@ public final class RollingUpgrade {
         .thenComparing(step -> step.node().equals(status.masters().leader()));
   }
 
-  private RpcHandshake handshake(String node, String address) throws StorageSystemException {
+  private RpcHandshake handshake(String node, String address) throws StorageException {
     return masters.withClient(
         "contact " + node, client -> client.handshake(address, REQUEST_TIMEOUT));
   }
 
-  private long incarnation(String node) throws StorageSystemException {
+  private long incarnation(String node) throws StorageException {
     return masters.status().datanodes().stream()
         .map(ClusterStatus.DatanodeInfo::status)
         .filter(datanode -> datanode.node().equals(node))
         .findFirst()
-        .orElseThrow(() -> new StorageSystemException.NotFound("unknown datanode " + node))
+        .orElseThrow(() -> new StorageException.NotFound("unknown datanode " + node))
         .incarnation();
   }
 
-  private void setMode(String node, NodeMode mode) throws StorageSystemException {
+  private void setMode(String node, NodeMode mode) throws StorageException {
     masters.call("change the mode of " + node, new ClusterAdminRequest.SetMode(node, mode));
   }
 
@@ -296,7 +296,7 @@ public final class RollingUpgrade {
     }
 
     @Override
-    public void close() throws StorageSystemException {
+    public void close() throws StorageException {
       setMode(node, NodeMode.IN_SERVICE);
     }
   }

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.execution;
 
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -53,11 +53,11 @@ public final class HungCommandDetector implements CommandRunner {
 
   /// Checks that the host accepts changes.
   ///
-  /// @throws Unreachable if a command is hung
-  public void checkNotStuck() throws Unreachable {
+  /// @throws Unavailable if a command is hung
+  public void checkNotStuck() throws Unavailable {
     var hanging = stuck.get();
     if (!hanging.isEmpty()) {
-      throw new Unreachable(
+      throw new Unavailable(
           ("cannot change %s: a command is hung in the kernel (%s); check dmsetup info and"
                   + " the kernel log")
               .formatted(host(), hanging));

@@ -1,9 +1,9 @@
 package io.lumeo.lvm.execution;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.LvmSettingsReader;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,8 +32,8 @@ public record LvmBackupStatus(
 
   /// Reads the backup status of a host.
   ///
-  /// @throws StorageSystemException if LVM's configuration cannot be read
-  public static LvmBackupStatus read(HostCommandRunner host) throws StorageSystemException {
+  /// @throws StorageException if LVM's configuration cannot be read
+  public static LvmBackupStatus read(HostCommandRunner host) throws StorageException {
     var settings =
         LvmSettingsReader.parse(
             host.expectSuccess(
@@ -48,7 +48,7 @@ public record LvmBackupStatus(
 
   /// A missing directory counts as empty.
   private static Map<String, Long> sequences(HostCommandRunner host, String directory)
-      throws StorageSystemException {
+      throws StorageException {
     var grep =
         HostCommand.of("grep", "-r", "-H", "-Z", "-s", "-m1", "-E", SEQUENCE_LINE, "--", directory);
     var sequences = new HashMap<String, Long>();
@@ -61,8 +61,7 @@ public record LvmBackupStatus(
     return sequences;
   }
 
-  private static int countFiles(HostCommandRunner host, String directory)
-      throws StorageSystemException {
+  private static int countFiles(HostCommandRunner host, String directory) throws StorageException {
     var listed = host.run(HostCommand.of("find", directory, "-name", "*.vg").withTimeout(DEADLINE));
     return (int) listed.stdout().lines().filter(line -> !line.isBlank()).count();
   }

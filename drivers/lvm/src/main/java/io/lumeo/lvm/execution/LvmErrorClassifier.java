@@ -1,13 +1,13 @@
 package io.lumeo.lvm.execution;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -56,7 +56,7 @@ enum LvmErrorClassifier {
   /// @param stepTitle the title of the failed step
   /// @param errorLine the command's last error line
   /// @param extentBytes the volume group's extent size
-  static StorageSystemException failure(
+  static StorageException failure(
       String stderr, String stepTitle, String errorLine, long extentBytes) {
     var error = of(stderr);
     var text = "%s failed: %s".formatted(stepTitle, HumanFormat.sanitize(errorLine));
@@ -78,7 +78,7 @@ enum LvmErrorClassifier {
                 .formatted(stepTitle, HumanFormat.bytes(needed)),
             needed);
       }
-      case POOL_FULL -> new OutOfSpace(text + "; extend the thin pool, then plan again", 0);
+      case POOL_FULL -> new OutOfSpace(text + "; extend the thin pool, then plan again");
       case NOT_FOUND -> new NotFound(text + "; rescan the host");
       case IN_USE -> new Busy(text + "; close or unmount it, then plan again");
       case FROZEN ->

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.execution;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.report.VolumeGroupRow;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
@@ -41,7 +41,7 @@ public record LvmMetadataBackupPruner(
       return removed == 0
           ? outcome
           : outcome.withEffect("%d old backups of %s removed".formatted(removed, group.name()));
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       return outcome.withEffect("cannot remove old backups: " + e.getMessage());
     }
   }
@@ -55,7 +55,7 @@ public record LvmMetadataBackupPruner(
     return !now.isBefore(last) && now.isBefore(last.plus(PRUNE_INTERVAL));
   }
 
-  private int remove(String group) throws StorageSystemException {
+  private int remove(String group) throws StorageException {
     var directory = rules.backupDirectory();
     var listed = host.run(HostCommand.of("ls", "-1", "--", directory.toString()));
     var old =

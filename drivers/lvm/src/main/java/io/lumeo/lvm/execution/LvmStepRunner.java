@@ -1,5 +1,11 @@
 package io.lumeo.lvm.execution;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.PartiallyApplied;
+import io.lumeo.block.StorageException.TimedOut;
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -16,12 +22,6 @@ import io.lumeo.lvm.plan.RollbackPlanner;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.PartiallyApplied;
-import io.lumeo.storage.StorageSystemException.TimedOut;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanStepRunner;
 import io.lumeo.storage.plan.SizeDiff;
@@ -77,12 +77,12 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
 
   /// Rereads only the state that this plan's conditions need.
   @Override
-  public void refresh() throws StorageSystemException {
+  public void refresh() throws StorageException {
     look(draft.steps().stream().map(LvmPlanStep::postcondition).toList());
   }
 
   /// Reads what these conditions need: LVM's report and the contents of some volumes.
-  private void look(List<PlanStepCondition> conditions) throws StorageSystemException {
+  private void look(List<PlanStepCondition> conditions) throws StorageException {
     var volumes = volumesToProbe(conditions);
     boolean contentsOnly = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
     now = contentsOnly ? reader.withContents(now, volumes) : reader.refresh(before, volumes);
@@ -153,7 +153,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
   /// A destructive step is checked against fresh state, even if only a backup has run since the
   /// last read.
   @Override
-  public Optional<String> blockingReason(LvmPlanStep step) throws StorageSystemException {
+  public Optional<String> blockingReason(LvmPlanStep step) throws StorageException {
     boolean upToDate =
         (step.isDestructive() ? newest : fresh)
             && now.contents().keySet().containsAll(volumesToProbe(step.preconditions()));
@@ -176,7 +176,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
 
   @Override
   public void run(LvmPlanStep step, ProgressMonitor progress)
-      throws StepFailedException, StorageSystemException {
+      throws StepFailedException, StorageException {
     if (step.isPreparation()) {
       return;
     }
@@ -236,7 +236,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
 
   /// A command that timed out or was cut off may have succeeded.
   private Optional<CommandResult> resolveUnknownResult(
-      LvmPlanStep step, HostCommandException failure) throws StorageSystemException {
+      LvmPlanStep step, HostCommandException failure) throws StorageException {
     var text =
         "%s tried to %s, but the result is unknown: %s; the plan is unfinished"
             .formatted(planLabel(), step.title(), failure.getMessage());
@@ -247,12 +247,12 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
       }
     }
     throw failure instanceof HostCommandException.Unreachable
-        ? new Unreachable(text, failure)
+        ? new Unavailable(text, failure)
         : new TimedOut(text);
   }
 
   private void check(LvmPlanStep step, CommandResult result)
-      throws StepFailedException, StorageSystemException {
+      throws StepFailedException, StorageException {
     boolean succeeded = isSuccess(step, result);
     if (step.postcondition() instanceof PlanStepCondition.CommandSucceeded) {
       if (!succeeded) {
@@ -290,7 +290,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
     }
   }
 
-  private StorageSystemException failure(LvmPlanStep step, CommandResult result) {
+  private StorageException failure(LvmPlanStep step, CommandResult result) {
     long extentBytes =
         now.report()
             .group(draft.plan().pool())
@@ -301,7 +301,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
   }
 
   @Override
-  public void rollBack(LvmPlanStep step) throws StorageSystemException {
+  public void rollBack(LvmPlanStep step) throws StorageException {
     fresh = false;
     var undo = HostCommand.of(step.undo()).withTimeout(step.deadline());
     var result = new HostCommandRunner(commands).run(undo);
@@ -324,7 +324,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
 
   /// If a frozen file system kept the origin from being suspended, LVM leaves its `-real` device
   /// behind, which blocks deactivating the group. The kernel removes none that is in use.
-  private void removeLeftoverRealDevice() throws StorageSystemException {
+  private void removeLeftoverRealDevice() throws StorageException {
     var origin = now.report().volume(draft.plan().change().subject());
     if (origin.isPresent()) {
       var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
@@ -333,7 +333,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
   }
 
   @Override
-  public Optional<String> checkForDamage() throws StorageSystemException {
+  public Optional<String> checkForDamage() throws StorageException {
     if (draft.steps().stream().noneMatch(step -> step.isDestructive() && !step.harmless())) {
       return Optional.empty();
     }
@@ -370,7 +370,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
   }
 
   /// LVM's report shows a thin volume as removed even if its pool has rejected the deletion.
-  private Optional<String> rejectedTransaction() throws StorageSystemException {
+  private Optional<String> rejectedTransaction() throws StorageException {
     var pools =
         draft.volumes().stream()
             .flatMap(uuid -> before.report().volume(uuid).stream())

@@ -1,5 +1,6 @@
 package io.lumeo.lvm.health;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inventory.BlkidResult;
@@ -8,7 +9,6 @@ import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.VolumeContentReader;
 import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageSystemException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -36,8 +36,8 @@ public record BootReferenceFinder(CommandResultCache cache) {
 
   /// Returns the references that match more than one volume at boot, by volume uuid.
   ///
-  /// @throws StorageSystemException if a command cannot be run
-  public Map<String, String> findAmbiguous(LvmHostState state) throws StorageSystemException {
+  /// @throws StorageException if a command cannot be run
+  public Map<String, String> findAmbiguous(LvmHostState state) throws StorageException {
     var found = new HashMap<String, String>();
     for (var group : state.report().groups()) {
       var origins =
@@ -73,8 +73,8 @@ public record BootReferenceFinder(CommandResultCache cache) {
   /// Returns a reference such as `LABEL=data in /etc/fstab`; empty if there is none or the volume
   /// is unreadable.
   ///
-  /// @throws StorageSystemException if a command cannot be run
-  public Optional<String> find(LogicalVolumeRow volume) throws StorageSystemException {
+  /// @throws StorageException if a command cannot be run
+  public Optional<String> find(LogicalVolumeRow volume) throws StorageException {
     var device = volume.path();
     if (device == null || !VolumeContentReader.canBeProbed(volume)) {
       return Optional.empty();

@@ -1,12 +1,12 @@
 package io.lumeo.lvm.health;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,22 +67,20 @@ public record DeviceFaultDetector(HostCommandRunner host) {
   /// Returns the detected faults.
   ///
   /// @param warnings receives a message if the devices cannot be queried
-  /// @throws StorageSystemException if the host is unreachable or a command times out
-  public List<DeviceFault> faults(LvmReport report, List<String> warnings)
-      throws StorageSystemException {
+  /// @throws StorageException if the host is unreachable or a command times out
+  public List<DeviceFault> faults(LvmReport report, List<String> warnings) throws StorageException {
     var paths =
         report.devices().filter(device -> !device.missing()).map(PhysicalVolumeRow::path).toList();
     try {
       return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
-    } catch (StorageSystemException.CommandFailed | InvalidJsonException unknown) {
+    } catch (StorageException.CommandFailed | InvalidJsonException unknown) {
       warnings.add(
           "cannot inspect the devices below the physical volumes: " + unknown.getMessage());
       return List.of();
     }
   }
 
-  private List<Layer> layers(List<String> paths)
-      throws StorageSystemException, InvalidJsonException {
+  private List<Layer> layers(List<String> paths) throws StorageException, InvalidJsonException {
     var listed =
         host.expectSuccess(
             command("lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE --", paths));
@@ -103,7 +101,7 @@ public record DeviceFaultDetector(HostCommandRunner host) {
     return Json.at(tree, field) instanceof List<?> devices ? devices.stream() : Stream.empty();
   }
 
-  private List<DeviceFault> faultsOf(List<Layer> layers) throws StorageSystemException {
+  private List<DeviceFault> faultsOf(List<Layer> layers) throws StorageException {
     var states = new HashMap<String, String>();
     var files = layers.stream().map(Layer::stateFile).filter(file -> !file.isEmpty()).toList();
     if (!files.isEmpty()) {

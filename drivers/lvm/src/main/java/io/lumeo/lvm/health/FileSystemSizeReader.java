@@ -1,10 +1,10 @@
 package io.lumeo.lvm.health;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlkidResult;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -69,9 +69,9 @@ public final class FileSystemSizeReader {
   /// Returns the readable sizes in bytes. Queries are batched, since each command costs three
   /// processes and possibly a round trip; those without a result are retried individually.
   ///
-  /// @throws StorageSystemException if the host is unreachable or a command times out
+  /// @throws StorageException if the host is unreachable or a command times out
   public static Map<SizeQuery, Long> read(HostCommandRunner host, List<SizeQuery> queries)
-      throws StorageSystemException {
+      throws StorageException {
     var sizes = new HashMap<>(fromSuperblocks(host, queries));
     var byTool =
         queries.stream()
@@ -93,7 +93,7 @@ public final class FileSystemSizeReader {
   }
 
   private static Map<SizeQuery, Long> fromSuperblocks(
-      HostCommandRunner host, List<SizeQuery> queries) throws StorageSystemException {
+      HostCommandRunner host, List<SizeQuery> queries) throws StorageException {
     var onDevices = queries.stream().filter(query -> !query.isMountPoint()).toList();
     if (onDevices.size() < DIRECT_READ_THRESHOLD) {
       return Map.of();
@@ -115,7 +115,7 @@ public final class FileSystemSizeReader {
   /// `find` prints each path, then runs the tool on it. The tool's output includes an untrusted
   /// label, so if a path appears twice the whole output is rejected.
   private static Map<SizeQuery, Long> readBatch(HostCommandRunner host, List<SizeQuery> queries)
-      throws StorageSystemException {
+      throws StorageException {
     var arguments = new ArrayList<>(List.of("find"));
     queries.forEach(query -> arguments.add(query.path()));
     arguments.addAll(List.of("-maxdepth", "0", "-print", "-exec"));
@@ -126,7 +126,7 @@ public final class FileSystemSizeReader {
       var output = host.run(HostCommand.of(arguments).withTimeout(BATCH_DEADLINE)).stdout();
       var byPath = queries.stream().collect(Collectors.toMap(SizeQuery::path, q -> q, (a, b) -> a));
       return sizes(output, byPath);
-    } catch (StorageSystemException.CommandFailed noFind) {
+    } catch (StorageException.CommandFailed noFind) {
       return Map.of();
     }
   }
@@ -153,11 +153,11 @@ public final class FileSystemSizeReader {
 
   /// Returns empty if the tool is missing or fails.
   private static OptionalLong readSingle(HostCommandRunner host, SizeQuery query)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       var result = host.run(query.command());
       return result.succeeded() ? query.parse(result.stdout()) : OptionalLong.empty();
-    } catch (StorageSystemException.CommandFailed noSuchTool) {
+    } catch (StorageException.CommandFailed noSuchTool) {
       return OptionalLong.empty();
     }
   }

@@ -2,10 +2,10 @@ package io.lumeo.lvm.health;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,11 +22,11 @@ final class SuperblockReader {
   /// Reads several devices with one process. If one fails, all are rejected, as device content
   /// could imitate the next header.
   static Map<String, FileSystemSuperblock> read(HostCommandRunner host, List<String> devices)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       var result = host.run(command(devices));
       return result.succeeded() ? parse(result.stdout(), devices) : Map.of();
-    } catch (StorageSystemException.CommandFailed noHead) {
+    } catch (StorageException.CommandFailed noHead) {
       return Map.of();
     }
   }

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.inspection;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlkidResult;
 import io.lumeo.lvm.plan.LvmPlanStep;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ record DamagedFileSystemProbe(
   private static final long FIRST_PARTITION_BYTES = 1 << 20;
 
   /// Returns a description of the damage; empty if there is no evidence of any.
-  Optional<String> find() throws StorageSystemException {
+  Optional<String> find() throws StorageException {
     if (content.partition() == null) {
       if (hasBackupGpt()) {
         return Optional.of("its partition table is destroyed; the backup GPT is still there");
@@ -41,35 +41,35 @@ record DamagedFileSystemProbe(
   }
 
   /// Unlike `blkid`, `wipefs` looks for a GPT without its protective MBR.
-  private boolean hasBackupGpt() throws StorageSystemException {
+  private boolean hasBackupGpt() throws StorageException {
     return output(
             LvmPlanStep.SHORT_TIMEOUT, "wipefs", "--no-act", "--noheadings", "--output", "TYPE")
         .lines()
         .anyMatch(type -> type.strip().equals("gpt"));
   }
 
-  private boolean hasFirstPartition() throws StorageSystemException {
+  private boolean hasFirstPartition() throws StorageException {
     return BlkidResult.probeRange(host, content.device(), FIRST_PARTITION_BYTES, 0)
         .usage()
         .equals("filesystem");
   }
 
-  private boolean hasBackupXfsSuperblock() throws StorageSystemException {
+  private boolean hasBackupXfsSuperblock() throws StorageException {
     try {
       return output(XFS_SEARCH_TIMEOUT, "xfs_repair", "-n")
           .contains("verified secondary superblock");
-    } catch (StorageSystemException.TimedOut timedOut) {
+    } catch (StorageException.TimedOut timedOut) {
       return false;
     }
   }
 
-  private String output(Duration deadline, String... program) throws StorageSystemException {
+  private String output(Duration deadline, String... program) throws StorageException {
     var arguments = new ArrayList<>(List.of(program));
     arguments.add(content.path());
     try {
       var result = host.run(content.command(arguments).withTimeout(progress.timeLimit(deadline)));
       return result.stdout() + result.stderr();
-    } catch (StorageSystemException.CommandFailed notInstalled) {
+    } catch (StorageException.CommandFailed notInstalled) {
       // A host without that program has no such evidence.
       return "";
     }

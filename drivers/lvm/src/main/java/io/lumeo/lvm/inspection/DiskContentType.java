@@ -1,12 +1,12 @@
 package io.lumeo.lvm.inspection;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlkidResult;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +23,10 @@ public record DiskContentType(
 
   /// Returns one entry per partition, or a single entry for an unpartitioned device.
   ///
-  /// @throws StorageSystemException if the device cannot be probed
+  /// @throws StorageException if the device cannot be probed
   public static List<DiskContentType> of(
       HostCommandRunner host, String device, BlkidResult whole, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     if (!whole.usage().equals("partitiontable") || whole.type().equals(PROTECTIVE_MBR)) {
       return List.of(new DiskContentType(device, null, whole.type(), writable));
     }

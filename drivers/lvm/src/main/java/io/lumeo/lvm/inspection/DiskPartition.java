@@ -1,9 +1,9 @@
 package io.lumeo.lvm.inspection;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -25,7 +25,7 @@ record DiskPartition(int number, long offsetBytes, long sizeBytes, String type) 
   /// Reads the table of a device; empty if it cannot be read. The kernel is not told of the
   /// partitions, or the host would activate a guest's volume groups and arrays.
   static List<DiskPartition> readAll(HostCommandRunner host, String device)
-      throws StorageSystemException {
+      throws StorageException {
     var list =
         HostCommand.of(
             "partx", "--raw", "--noheadings", "--output", "NR,START,SECTORS,TYPE", "-", device);

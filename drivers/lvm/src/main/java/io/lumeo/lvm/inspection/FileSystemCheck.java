@@ -1,5 +1,6 @@
 package io.lumeo.lvm.inspection;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
@@ -8,7 +9,6 @@ import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
 import io.lumeo.lvm.plan.LvmPlanStep;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
 import java.time.Duration;
@@ -35,7 +35,7 @@ record FileSystemCheck(
   private static final Pattern TOO_NEW =
       Pattern.compile("has unsupported feature|Found unsupported filesystem features");
 
-  CheckOutcome run() throws StorageSystemException {
+  CheckOutcome run() throws StorageException {
     if (!content.isSupported()) {
       return evaluateUnsupported();
     }
@@ -47,7 +47,7 @@ record FileSystemCheck(
     return evaluate(runChecker());
   }
 
-  private CheckOutcome evaluateUnsupported() throws StorageSystemException {
+  private CheckOutcome evaluateUnsupported() throws StorageException {
     if (content.isProtectiveMbrOnly()) {
       return resultOf(
           Verdict.FAILED, "its partition table is destroyed; only the protective MBR is left");
@@ -84,23 +84,23 @@ record FileSystemCheck(
     return content.isXfs() ? "xfs_repair" : "e2fsck";
   }
 
-  private CommandResult runChecker() throws StorageSystemException {
+  private CommandResult runChecker() throws StorageException {
     var program = FileSystemCommands.check(content.type(), content.path());
     try {
       return host.run(
           content.command(program).withTimeout(progress.timeLimit(LvmPlanStep.LONG_TIMEOUT)));
-    } catch (StorageSystemException.CommandFailed notStarted) {
+    } catch (StorageException.CommandFailed notStarted) {
       // As the shell reports it for a partition.
       return new CommandResult(
           NOT_INSTALLED, "", String.valueOf(notStarted.getMessage()), Duration.ZERO, false);
     }
   }
 
-  private CheckOutcome evaluate(CommandResult result) throws StorageSystemException.Cancelled {
+  private CheckOutcome evaluate(CommandResult result) throws StorageException.Cancelled {
     if (KILLED.contains(result.exitCode())
         || (checker().equals("e2fsck")
             && (result.exitCode() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
-      throw new StorageSystemException.Cancelled(
+      throw new StorageException.Cancelled(
           "%s was interrupted with status %d and has no result; run it again"
               .formatted(checker(), result.exitCode()));
     }

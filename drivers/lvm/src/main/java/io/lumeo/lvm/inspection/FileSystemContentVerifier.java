@@ -1,5 +1,8 @@
 package io.lumeo.lvm.inspection;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
@@ -7,9 +10,6 @@ import io.lumeo.filesystem.UntrustedFileCopy;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
 import io.lumeo.lvm.inspection.SnapshotFileReader.FileNode;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
@@ -61,10 +61,10 @@ public final class FileSystemContentVerifier {
 
   /// Runs the requested checks.
   ///
-  /// @throws StorageSystemException if a command cannot be run, the target directory is not
-  ///   absolute, or the inspection is cancelled
+  /// @throws StorageException if a command cannot be run, the target directory is not absolute, or
+  ///   the inspection is cancelled
   public SnapshotInspectionReport inspect(SnapshotInspectionRequest request)
-      throws StorageSystemException {
+      throws StorageException {
     for (var content : contents) {
       if (request.checkFileSystem()) {
         beginStep("check the file system");
@@ -89,7 +89,7 @@ public final class FileSystemContentVerifier {
   }
 
   private void open(DiskContentType content, SnapshotInspectionRequest request)
-      throws StorageSystemException {
+      throws StorageException {
     if (!content.isSupported()) {
       if (content.mayHoldFiles()) {
         unreadable.put(content, content.unsupportedReason());
@@ -162,8 +162,7 @@ public final class FileSystemContentVerifier {
     }
   }
 
-  private void copyOut(String path, SnapshotInspectionRequest request)
-      throws StorageSystemException {
+  private void copyOut(String path, SnapshotInspectionRequest request) throws StorageException {
     var check = "copy " + HumanFormat.sanitize(path);
     beginStep(check);
     var download = request.downloadTo();
@@ -194,7 +193,7 @@ public final class FileSystemContentVerifier {
   }
 
   private void copyOut(String check, Match match, Path target, boolean keepsPrivileges)
-      throws StorageSystemException {
+      throws StorageException {
     var copy = target.resolve(match.node().name()).toString();
     if (!match.node().isRegular() && !match.node().isDirectory()) {
       // A copied device node would give access to a device of the host.
@@ -224,7 +223,7 @@ public final class FileSystemContentVerifier {
     }
   }
 
-  private void download(String check, Match match, Path target) throws StorageSystemException {
+  private void download(String check, Match match, Path target) throws StorageException {
     try {
       var problem = match.files().download(match.node(), target);
       results.add(new CheckOutcome(check, problem.isEmpty(), problem.orElse(target.toString())));

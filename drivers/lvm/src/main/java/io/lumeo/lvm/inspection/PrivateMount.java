@@ -1,5 +1,6 @@
 package io.lumeo.lvm.inspection;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
@@ -7,7 +8,6 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
 import java.nio.channels.WritableByteChannel;
@@ -52,16 +52,15 @@ public final class PrivateMount implements AutoCloseable {
   /// Creates a mount point on a host.
   ///
   /// @param directory a dedicated directory; created here and removed by [#close]
-  /// @throws StorageSystemException if the directory cannot be created
-  public static PrivateMount open(HostCommandRunner host, Path directory)
-      throws StorageSystemException {
+  /// @throws StorageException if the directory cannot be created
+  public static PrivateMount open(HostCommandRunner host, Path directory) throws StorageException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     return new PrivateMount(host, directory);
   }
 
   /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
   void mountOnce(DiskContentType content, Duration deadline)
-      throws StorageSystemException, MountFailedException {
+      throws StorageException, MountFailedException {
     run(content, options(content) + (content.writable() ? "" : ",ro"), deadline, NO_OP, null);
   }
 
@@ -73,18 +72,18 @@ public final class PrivateMount implements AutoCloseable {
       Duration deadline,
       List<String> program,
       @Nullable WritableByteChannel sink)
-      throws StorageSystemException, MountFailedException {
+      throws StorageException, MountFailedException {
     return run(content, options(content) + ",ro", deadline, program, sink);
   }
 
-  private String options(DiskContentType content) throws StorageSystemException {
+  private String options(DiskContentType content) throws StorageException {
     return safestOptions()
         + ","
         + String.join(",", FileSystemCommands.mountOptions(content.type(), content.writable()));
   }
 
   /// Old hosts lack `nosymfollow`. There [SnapshotFileReader] alone keeps paths inside.
-  private String safestOptions() throws StorageSystemException {
+  private String safestOptions() throws StorageException {
     if (safestOptions == null) {
       var trial =
           HostCommand.of(
@@ -103,7 +102,7 @@ public final class PrivateMount implements AutoCloseable {
       Duration deadline,
       List<String> program,
       @Nullable WritableByteChannel sink)
-      throws StorageSystemException, MountFailedException {
+      throws StorageException, MountFailedException {
     var confined =
         MountSandbox.inMount(content.type(), options, content.path(), directory, program);
     var command = content.command(confined).withTimeout(deadline);
@@ -138,7 +137,7 @@ public final class PrivateMount implements AutoCloseable {
 
   /// Removes the directory.
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     try (var _ = DeferredInterrupt.begin()) {
       host.run(HostCommand.of("rmdir", directory.toString()));
     }

@@ -1,13 +1,13 @@
 package io.lumeo.lvm.inspection;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.UntrustedFileCopy;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
 import io.lumeo.lvm.plan.LvmPlanStep;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -84,7 +84,7 @@ final class SnapshotFileReader {
   }
 
   /// Loads the entries needed to [#find] these paths.
-  void load(List<String> paths) throws StorageSystemException, MountFailedException {
+  void load(List<String> paths) throws StorageException, MountFailedException {
     var unknown = new LinkedHashSet<String>();
     do {
       unknown.clear();
@@ -132,7 +132,7 @@ final class SnapshotFileReader {
     return Stream.of(path.split("/")).filter(name -> !name.isEmpty() && !name.equals(".")).toList();
   }
 
-  private void list(List<String> paths) throws StorageSystemException, MountFailedException {
+  private void list(List<String> paths) throws StorageException, MountFailedException {
     var find = new ArrayList<>(List.of("find"));
     find.addAll(paths);
     find.addAll(List.of("-maxdepth", "0", "-printf", "%p\\0%y\\0%l\\0"));
@@ -144,7 +144,7 @@ final class SnapshotFileReader {
   }
 
   /// Computes the [#checksum] of the regular files that these [loaded][#load] paths lead to.
-  void loadChecksums(List<String> paths) throws StorageSystemException, MountFailedException {
+  void loadChecksums(List<String> paths) throws StorageException, MountFailedException {
     var files = paths.stream().flatMap(path -> find(path).stream()).filter(FileNode::isRegular);
     var batches = batches(files.map(FileNode::path).distinct().toList());
     for (int done = 0; done < batches.size(); done++) {
@@ -154,8 +154,7 @@ final class SnapshotFileReader {
   }
 
   /// Checksums are printed in file order. If one is missing, bisection finds which.
-  private void computeChecksums(List<String> files)
-      throws StorageSystemException, MountFailedException {
+  private void computeChecksums(List<String> files) throws StorageException, MountFailedException {
     var result = run(Stream.concat(Stream.of("sha256sum", "--"), files.stream()).toList());
     var lines =
         Stream.of(result.stdout().split("\n"))
@@ -179,7 +178,7 @@ final class SnapshotFileReader {
 
   /// Copies it into a directory of the host. Links in a directory stay links.
   CommandResult copy(FileNode file, Path directory, boolean keepsPrivileges)
-      throws StorageSystemException, MountFailedException {
+      throws StorageException, MountFailedException {
     return run(
         UntrustedFileCopy.command(file.path(), directory.resolve(file.name()), keepsPrivileges));
   }
@@ -188,7 +187,7 @@ final class SnapshotFileReader {
   ///
   /// @return an error message, or empty on success
   Optional<String> download(FileNode file, Path target)
-      throws StorageSystemException, MountFailedException {
+      throws StorageException, MountFailedException {
     if (!file.isRegular()) {
       return Optional.of("not a regular file");
     }
@@ -214,8 +213,7 @@ final class SnapshotFileReader {
     }
   }
 
-  private CommandResult run(List<String> program)
-      throws StorageSystemException, MountFailedException {
+  private CommandResult run(List<String> program) throws StorageException, MountFailedException {
     if (progress.isCancelled()) {
       throw new Cancelled("the inspection was stopped before it had read all files");
     }

@@ -1,9 +1,9 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,8 +68,7 @@ public record BlkidResult(Map<String, String> values, boolean ambivalent) {
   ///
   /// @param warnings gets a line for each unreadable device, which the result omits
   static Map<String, BlkidResult> probeAll(
-      HostCommandRunner host, List<String> devices, List<String> warnings)
-      throws StorageSystemException {
+      HostCommandRunner host, List<String> devices, List<String> warnings) throws StorageException {
     var found = new HashMap<String, BlkidResult>();
     for (var batch : batches(devices)) {
       var result = host.run(command(batch));
@@ -88,8 +87,7 @@ public record BlkidResult(Map<String, String> values, boolean ambivalent) {
   /// where nothing else is found, so stale ZFS labels under a file system do not make it
   /// [#ambivalent].
   static Map<String, BlkidResult> probeAllFast(
-      HostCommandRunner host, List<String> devices, List<String> warnings)
-      throws StorageSystemException {
+      HostCommandRunner host, List<String> devices, List<String> warnings) throws StorageException {
     var found = new HashMap<String, BlkidResult>();
     for (var batch : batches(devices)) {
       found.putAll(parse(host.run(command(QUICK_BLKID, batch)).stdout()));
@@ -113,10 +111,10 @@ public record BlkidResult(Map<String, String> values, boolean ambivalent) {
       CommandResult result,
       Map<String, BlkidResult> found,
       List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       found.put(device, withoutType(host, command(List.of(device)), result));
-    } catch (StorageSystemException.CommandFailed unreadable) {
+    } catch (StorageException.CommandFailed unreadable) {
       warnings.add(unreadable.getMessage());
     }
   }
@@ -128,7 +126,7 @@ public record BlkidResult(Map<String, String> values, boolean ambivalent) {
       List<String> devices,
       Map<String, BlkidResult> found,
       List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     boolean noErrors = false;
     if (devices.size() > 1) {
       var arguments = new ArrayList<>(List.of("find"));
@@ -156,25 +154,24 @@ public record BlkidResult(Map<String, String> values, boolean ambivalent) {
   /// Probes one device. `blkid` reports a missing or unopenable device as blank, so callers must
   /// check first.
   ///
-  /// @throws StorageSystemException if `blkid` fails
-  public static BlkidResult probe(HostCommandRunner host, String device)
-      throws StorageSystemException {
+  /// @throws StorageException if `blkid` fails
+  public static BlkidResult probe(HostCommandRunner host, String device) throws StorageException {
     return run(host, command(List.of(device)), device);
   }
 
   /// Probes a range of one device.
   ///
-  /// @throws StorageSystemException if `blkid` fails
+  /// @throws StorageException if `blkid` fails
   public static BlkidResult probeRange(
       HostCommandRunner host, String device, long offsetBytes, long sizeBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var blkid = new ArrayList<>(BLKID);
     blkid.addAll(2, List.of("-O", Long.toString(offsetBytes), "-S", Long.toString(sizeBytes)));
     return run(host, command(blkid, List.of(device)), device);
   }
 
   private static BlkidResult run(HostCommandRunner host, HostCommand command, String device)
-      throws StorageSystemException {
+      throws StorageException {
     var result = host.run(command);
     return result.succeeded()
         ? parse(result.stdout()).getOrDefault(device, EMPTY)
@@ -183,8 +180,7 @@ public record BlkidResult(Map<String, String> values, boolean ambivalent) {
 
   /// Interprets the exit status for a device without output.
   private static BlkidResult withoutType(
-      HostCommandRunner host, HostCommand command, CommandResult result)
-      throws StorageSystemException {
+      HostCommandRunner host, HostCommand command, CommandResult result) throws StorageException {
     return switch (result.exitCode()) {
       case AMBIVALENT -> new BlkidResult(Map.of(), true);
       case 0, NOTHING_FOUND -> EMPTY;

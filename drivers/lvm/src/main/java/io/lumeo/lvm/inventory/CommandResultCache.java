@@ -1,9 +1,9 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -55,16 +55,16 @@ public final class CommandResultCache {
 
   /// The cached or fresh result, whatever its exit status. Only successes are cached.
   ///
-  /// @throws StorageSystemException if the command cannot be run
-  public CommandResult run(HostCommand command) throws StorageSystemException {
+  /// @throws StorageException if the command cannot be run
+  public CommandResult run(HostCommand command) throws StorageException {
     return run(command, CommandResult::succeeded);
   }
 
   /// Returns the cached or fresh result, caching only results that match the predicate.
   ///
-  /// @throws StorageSystemException if the command cannot be run
+  /// @throws StorageException if the command cannot be run
   public CommandResult run(HostCommand command, Predicate<CommandResult> cacheable)
-      throws StorageSystemException {
+      throws StorageException {
     var current = entries.get();
     var now = clock.instant();
     var cached = current.get(command.toString());

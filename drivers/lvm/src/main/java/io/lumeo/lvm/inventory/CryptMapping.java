@@ -1,11 +1,11 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.plan.LvmNameRules;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -57,10 +57,10 @@ public record CryptMapping(
   }
 
   /// Reads a host's mappings, keyed by the number of the underlying device, such as `253:4`.
-  static Map<String, CryptMapping> readAll(HostCommandRunner host) throws StorageSystemException {
+  static Map<String, CryptMapping> readAll(HostCommandRunner host) throws StorageException {
     var output = host.expectSuccess(COMMAND);
     if (!output.lines().allMatch(line -> ANY_LINE.matcher(line).matches())) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "cannot list unlocked volumes on %s: unexpected dmsetup output: %s"
               .formatted(host.host(), HumanFormat.sanitize(output.strip())));
     }

@@ -1,9 +1,9 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmCommandBuilder;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,8 +17,8 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
 
   /// Reads the device names from LVM.
   ///
-  /// @throws StorageSystemException if `pvs` cannot be run
-  public static DeviceNameResolver read(HostCommandRunner host) throws StorageSystemException {
+  /// @throws StorageException if `pvs` cannot be run
+  public static DeviceNameResolver read(HostCommandRunner host) throws StorageException {
     // If device numbers are requested too, LVM lists only physical volumes.
     var listed =
         host.run(
@@ -37,8 +37,8 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
 
   /// Translates paths to LVM's names, keeping those that LVM does not know.
   ///
-  /// @throws StorageSystemException if `stat` cannot be run
-  public List<String> resolve(List<String> paths) throws StorageSystemException {
+  /// @throws StorageException if `stat` cannot be run
+  public List<String> resolve(List<String> paths) throws StorageException {
     if (names.isEmpty() || names.containsAll(paths)) {
       return paths;
     }
@@ -55,7 +55,7 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
   }
 
   /// Returns device numbers by path, omitting missing devices.
-  private Map<String, String> numbers(List<String> paths) throws StorageSystemException {
+  private Map<String, String> numbers(List<String> paths) throws StorageException {
     var command = new ArrayList<>(List.of("stat", "-L", "-c", "%t:%T %n", "--"));
     command.addAll(paths);
     command.addAll(names);

@@ -1,5 +1,6 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.report.DeviceMapperUuid;
@@ -7,7 +8,6 @@ import io.lumeo.lvm.report.DmStatusParser;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +27,8 @@ public record DmStatusReader(HostCommandRunner host) {
   /// derived from volume names; uuids are queried only if a name is missing, as after a rename.
   ///
   /// @param report a current or earlier report
-  /// @throws StorageSystemException if `dmsetup` fails
-  public Map<String, DmTargetStatus> read(LvmReport report) throws StorageSystemException {
+  /// @throws StorageException if `dmsetup` fails
+  public Map<String, DmTargetStatus> read(LvmReport report) throws StorageException {
     var names = new HashMap<String, DeviceMapperUuid>();
     var active =
         report.volumes().filter(LogicalVolumeRow::active).map(DmStatusReader::namesOf).toList();

@@ -1,12 +1,12 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -19,8 +19,8 @@ public record LayeredMountFinder(HostCommandRunner host) {
 
   /// Returns one mount point of each writable file system stacked on the volume.
   ///
-  /// @throws StorageSystemException if devices or mounts cannot be listed
-  public List<String> findAbove(LogicalVolumeRow volume) throws StorageSystemException {
+  /// @throws StorageException if devices or mounts cannot be listed
+  public List<String> findAbove(LogicalVolumeRow volume) throws StorageException {
     var path = volume.path();
     if (path == null || !volume.open().isYes()) {
       return List.of();
@@ -51,7 +51,7 @@ public record LayeredMountFinder(HostCommandRunner host) {
   }
 
   /// A device, followed by all that are stacked on it.
-  private List<Device> withHolders(String path) throws StorageSystemException {
+  private List<Device> withHolders(String path) throws StorageException {
     var output =
         host.expectSuccess(
             HostCommand.of(
@@ -59,7 +59,7 @@ public record LayeredMountFinder(HostCommandRunner host) {
     try {
       return flatten(Json.at(Json.readOutput("lsblk", output), "blockdevices"));
     } catch (InvalidJsonException e) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "%s (on %s)".formatted(e.getMessage(), host.host()), e);
     }
   }

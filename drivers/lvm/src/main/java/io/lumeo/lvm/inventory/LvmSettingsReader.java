@@ -1,10 +1,10 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.inventory.LvmConfValues.AutoExtendSettings;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ public record LvmSettingsReader(CommandResultCache cache) {
   ///
   /// @param detailed whether to read all settings, or only those that the report's thin pools and
   ///   volume groups need
-  LvmConfValues read(LvmReport report, boolean detailed) throws StorageSystemException {
+  LvmConfValues read(LvmReport report, boolean detailed) throws StorageException {
     var pools = report.thinPools().toList();
     boolean monitored = pools.stream().anyMatch(LogicalVolumeRow::monitored);
     boolean owned = report.groups().stream().anyMatch(group -> !group.group().systemId().isEmpty());
@@ -71,7 +71,7 @@ public record LvmSettingsReader(CommandResultCache cache) {
     return profiles;
   }
 
-  private Map<String, String> settings() throws StorageSystemException {
+  private Map<String, String> settings() throws StorageException {
     var result = cache.run(SETTINGS);
     if (!result.succeeded()) {
       throw cache.host().toFailure(SETTINGS, result);
@@ -79,7 +79,7 @@ public record LvmSettingsReader(CommandResultCache cache) {
     return parse(result.stdout());
   }
 
-  private AutoExtendSettings ofProfile(String profile) throws StorageSystemException {
+  private AutoExtendSettings ofProfile(String profile) throws StorageException {
     var command =
         config(
             "--metadataprofile",
@@ -123,15 +123,15 @@ public record LvmSettingsReader(CommandResultCache cache) {
     return text != null && text.matches("\\d{1,3}") ? Integer.parseInt(text) : defaultValue;
   }
 
-  private boolean monitorAlive() throws StorageSystemException {
+  private boolean monitorAlive() throws StorageException {
     try {
       return cache.run(MONITOR).succeeded();
-    } catch (StorageSystemException.CommandFailed noPgrep) {
+    } catch (StorageException.CommandFailed noPgrep) {
       return cache.run(HostCommand.of("pidof", "dmeventd").withTimeout(DEADLINE)).succeeded();
     }
   }
 
-  private String systemId() throws StorageSystemException {
+  private String systemId() throws StorageException {
     var result = cache.run(HostCommand.of("lvm", "systemid").withTimeout(DEADLINE));
     var colon = result.stdout().indexOf(':');
     return result.succeeded() && colon >= 0 ? result.stdout().substring(colon + 1).strip() : "";

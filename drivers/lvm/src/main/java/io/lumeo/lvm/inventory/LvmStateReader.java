@@ -1,5 +1,6 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.filesystem.MountTable;
@@ -13,7 +14,6 @@ import io.lumeo.lvm.report.LvmReportCommand;
 import io.lumeo.lvm.report.LvmReportParser;
 import io.lumeo.lvm.report.LvmVersion;
 import io.lumeo.lvm.report.UnreadableReportException;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,15 +52,15 @@ public final class LvmStateReader {
   /// Reads LVM's report, kernel status, mounts and each volume's content. Settings may come from
   /// the cache.
   ///
-  /// @throws StorageSystemException if the host cannot be queried
-  public LvmHostState read() throws StorageSystemException {
+  /// @throws StorageException if the host cannot be queried
+  public LvmHostState read() throws StorageException {
     return read(false);
   }
 
   /// Reads the state in full detail, bypassing the cache.
   ///
-  /// @throws StorageSystemException if the host cannot be queried
-  public LvmHostState readInDetail() throws StorageSystemException {
+  /// @throws StorageException if the host cannot be queried
+  public LvmHostState readInDetail() throws StorageException {
     cache.invalidate();
     return read(true);
   }
@@ -70,7 +70,7 @@ public final class LvmStateReader {
     cache.invalidate();
   }
 
-  private LvmHostState read(boolean detailed) throws StorageSystemException {
+  private LvmHostState read(boolean detailed) throws StorageException {
     var others = new ArrayList<>(List.of(DmStatusReader.COMMAND, MountTable.COMMAND));
     if (detailed) {
       others.add(LvmSettingsReader.MONITOR);
@@ -80,7 +80,7 @@ public final class LvmStateReader {
   }
 
   /// A reader with the usual commands and `others` prefetched.
-  private LvmStateReader prefetch(List<HostCommand> others) throws StorageSystemException {
+  private LvmStateReader prefetch(List<HostCommand> others) throws StorageException {
     var batch = new ArrayList<>(List.of(reportCommand(false)));
     Stream.of(LvmSettingsReader.SETTINGS).filter(cache::isMissing).forEach(batch::add);
     batch.addAll(others);
@@ -91,7 +91,7 @@ public final class LvmStateReader {
     return HostCommand.of(LvmReportCommand.arguments(quiet)).withTimeout(REPORT_DEADLINE);
   }
 
-  private LvmHostState readAll(boolean detailed) throws StorageSystemException {
+  private LvmHostState readAll(boolean detailed) throws StorageException {
     var takenAt = clock.instant();
     var report = report();
     var warnings = warnings(report);
@@ -113,8 +113,8 @@ public final class LvmStateReader {
   /// Reads what planning needs: the report, the contents of these volumes only, and, if there are
   /// thin pools, the kernel status, which alone shows their health.
   ///
-  /// @throws StorageSystemException if the host cannot be queried
-  public LvmHostState read(Set<String> volumes) throws StorageSystemException {
+  /// @throws StorageException if the host cannot be queried
+  public LvmHostState read(Set<String> volumes) throws StorageException {
     var state =
         prefetch(volumes.isEmpty() ? List.of() : List.of(MountTable.COMMAND)).readSelected(volumes);
     return state.isConsistent() ? state : readSelected(volumes);
@@ -122,12 +122,12 @@ public final class LvmStateReader {
 
   /// Reads the state for planning, without probing any content.
   ///
-  /// @throws StorageSystemException if the host cannot be queried
-  public LvmHostState readOutline() throws StorageSystemException {
+  /// @throws StorageException if the host cannot be queried
+  public LvmHostState readOutline() throws StorageException {
     return read(Set.of());
   }
 
-  private LvmHostState readSelected(Set<String> volumes) throws StorageSystemException {
+  private LvmHostState readSelected(Set<String> volumes) throws StorageException {
     var takenAt = clock.instant();
     var report = report();
     var warnings = warnings(report);
@@ -142,23 +142,22 @@ public final class LvmStateReader {
 
   /// Rereads only LVM's report and the contents of these volumes.
   ///
-  /// @throws StorageSystemException if the host cannot be queried
-  public LvmHostState refresh(LvmHostState before, Set<String> volumes)
-      throws StorageSystemException {
+  /// @throws StorageException if the host cannot be queried
+  public LvmHostState refresh(LvmHostState before, Set<String> volumes) throws StorageException {
     return probed(before, clock.instant(), report(), volumes);
   }
 
   /// Rereads only the contents of these volumes.
   ///
-  /// @throws StorageSystemException if the volumes cannot be probed
+  /// @throws StorageException if the volumes cannot be probed
   public LvmHostState withContents(LvmHostState before, Set<String> volumes)
-      throws StorageSystemException {
+      throws StorageException {
     return probed(before, before.takenAt(), before.report(), volumes);
   }
 
   private LvmHostState probed(
       LvmHostState before, Instant takenAt, LvmReport report, Set<String> volumes)
-      throws StorageSystemException {
+      throws StorageException {
     var probed = contents.of(report, volumes);
     return new LvmHostState(
         takenAt, before.settings(), report, before.status(), probed, before.warnings());
@@ -168,8 +167,8 @@ public final class LvmStateReader {
   /// for every few seconds. Group allocation is left out: it changes only with LVM's metadata.
   ///
   /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
-  /// @throws StorageSystemException if `dmsetup` fails
-  public List<UsageSample> usage(LvmHostState known) throws StorageSystemException {
+  /// @throws StorageException if `dmsetup` fails
+  public List<UsageSample> usage(LvmHostState known) throws StorageException {
     var statuses =
         new DmStatusReader(host.prefetch(List.of(DmStatusReader.COMMAND))).read(known.report());
     return known
@@ -188,13 +187,13 @@ public final class LvmStateReader {
 
   /// The version of the host's LVM.
   ///
-  /// @throws StorageSystemException if `lvm` cannot be run or prints no version
-  public LvmVersion version() throws StorageSystemException {
+  /// @throws StorageException if `lvm` cannot be run or prints no version
+  public LvmVersion version() throws StorageException {
     // Without a device mapper it fails, but only after printing the version.
     var output = host.run(HostCommand.of("lvm", "version").withTimeout(DEADLINE));
     return LvmVersion.parse(output.stdout())
         .orElseThrow(() ->
-            new StorageSystemException.CommandFailed(
+            new StorageException.CommandFailed(
                 "cannot determine the LVM version on %s: %s"
                     .formatted(host.host(), output.errorLine())));
   }
@@ -206,20 +205,20 @@ public final class LvmStateReader {
   }
 
   /// LVM's report. If a stray message has broken the JSON, retries once in quiet mode.
-  LvmReport report() throws StorageSystemException {
+  LvmReport report() throws StorageException {
     try {
       return report(false);
     } catch (UnreadableReportException unreadable) {
       try {
         return report(true);
       } catch (UnreadableReportException again) {
-        throw new StorageSystemException.CommandFailed(
+        throw new StorageException.CommandFailed(
             "%s (on %s)".formatted(again.getMessage(), host.host()), again);
       }
     }
   }
 
-  private LvmReport report(boolean quiet) throws StorageSystemException, UnreadableReportException {
+  private LvmReport report(boolean quiet) throws StorageException, UnreadableReportException {
     var command = reportCommand(quiet);
     var result = host.run(command);
     boolean isReport = result.stdout().contains("\"report\"");
@@ -239,20 +238,20 @@ public final class LvmStateReader {
     return new LvmReport(report.groups(), report.freeDevices(), messages);
   }
 
-  private StorageSystemException rootRequired() {
-    return new StorageSystemException.Denied(
+  private StorageException rootRequired() {
+    return new StorageException.Denied(
         "LVM on %s requires root privileges; run as root or use --sudo".formatted(host.host()));
   }
 
   /// The report is still useful without kernel status.
   private Map<String, DmTargetStatus> status(LvmReport report, List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     if (report.groups().isEmpty()) {
       return Map.of();
     }
     try {
       return new DmStatusReader(host).read(report);
-    } catch (StorageSystemException.CommandFailed e) {
+    } catch (StorageException.CommandFailed e) {
       warnings.add(e.getMessage());
       return Map.of();
     }
@@ -260,21 +259,21 @@ public final class LvmStateReader {
 
   /// The content of any block device.
   ///
-  /// @throws StorageSystemException.NotFound if there is no such block device
-  public VolumeContent probe(String device) throws StorageSystemException {
+  /// @throws StorageException.NotFound if there is no such block device
+  public VolumeContent probe(String device) throws StorageException {
     return contents.ofDevice(device);
   }
 
   /// Whether a program is installed. It is run with `-V`, which it need not support.
   ///
-  /// @throws StorageSystemException if the host is unreachable or the program times out
-  public boolean hasTool(String tool) throws StorageSystemException {
+  /// @throws StorageException if the host is unreachable or the program times out
+  public boolean hasTool(String tool) throws StorageException {
     try {
       return cache
               .run(HostCommand.of(tool, "-V"), result -> result.exitCode() != COMMAND_NOT_FOUND)
               .exitCode()
           != COMMAND_NOT_FOUND;
-    } catch (StorageSystemException.CommandFailed notStarted) {
+    } catch (StorageException.CommandFailed notStarted) {
       return false;
     }
   }

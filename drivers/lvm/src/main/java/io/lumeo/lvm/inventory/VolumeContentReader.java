@@ -1,5 +1,6 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.lvm.HostCommandRunner;
@@ -9,7 +10,6 @@ import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.storage.FileSystemInfo;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,13 +36,12 @@ public record VolumeContentReader(HostCommandRunner host) {
   /// Reads the type and mounts of each volume's content, and optionally its size and all
   /// signatures.
   Map<String, VolumeContent> readAll(LvmReport report, boolean detailed, List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     return read(report, _ -> true, new ProbeDepth(true, detailed), warnings);
   }
 
   /// Content and file system size of these volumes, for extending them.
-  Map<String, VolumeContent> of(LvmReport report, Set<String> volumes)
-      throws StorageSystemException {
+  Map<String, VolumeContent> of(LvmReport report, Set<String> volumes) throws StorageException {
     return read(
         report,
         volume -> volumes.contains(volume.uuid()),
@@ -55,7 +54,7 @@ public record VolumeContentReader(HostCommandRunner host) {
       Predicate<LogicalVolumeRow> wanted,
       ProbeDepth detail,
       List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     var volumes =
         report.volumes().filter(volume -> canBeProbed(volume) && wanted.test(volume)).toList();
     if (volumes.isEmpty()) {
@@ -89,7 +88,7 @@ public record VolumeContentReader(HostCommandRunner host) {
   /// Probes devices whose mounts are known.
   private Map<String, ProbedDevice> probeDevices(
       Map<String, List<MountEntry>> devices, ProbeDepth detail, List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     var probed =
         devices.entrySet().stream()
             .filter(device -> detail.identity() || device.getValue().isEmpty())
@@ -117,7 +116,7 @@ public record VolumeContentReader(HostCommandRunner host) {
       Map<String, ProbedDevice> byDevice,
       ProbeDepth detail,
       List<String> warnings)
-      throws StorageSystemException {
+      throws StorageException {
     var encrypted =
         volumes.stream()
             .filter(volume -> volume.open().isYes())
@@ -135,7 +134,7 @@ public record VolumeContentReader(HostCommandRunner host) {
           unlocked.put(volume.uuid(), device);
         }
       }
-    } catch (StorageSystemException.CommandFailed e) {
+    } catch (StorageException.CommandFailed e) {
       if (!detail.identity()) {
         throw e; // a plan must not treat an unlocked volume as locked
       }
@@ -145,7 +144,7 @@ public record VolumeContentReader(HostCommandRunner host) {
   }
 
   private Map<String, VolumeContent> contents(Map<String, ProbedDevice> seen, boolean withSizes)
-      throws StorageSystemException {
+      throws StorageException {
     var queries =
         withSizes
             ? seen.values().stream().flatMap(any -> any.queries().stream()).toList()
@@ -158,10 +157,10 @@ public record VolumeContentReader(HostCommandRunner host) {
 
   /// The content of any block device.
   ///
-  /// @throws StorageSystemException.NotFound if there is no such block device
-  VolumeContent ofDevice(String device) throws StorageSystemException {
+  /// @throws StorageException.NotFound if there is no such block device
+  VolumeContent ofDevice(String device) throws StorageException {
     if (!host.run(HostCommand.of("test", "-b", device).withTimeout(DEADLINE)).succeeded()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }

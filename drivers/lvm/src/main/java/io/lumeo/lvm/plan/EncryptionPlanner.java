@@ -1,14 +1,14 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.Cryptsetup;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.Lock;
 import io.lumeo.storage.plan.Change.Unlock;
@@ -31,7 +31,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
   private static final long HEADER_BYTES = 16L << 20;
 
   static void check(LvmPlanContext context, long sizeBytes, String keyFile)
-      throws StorageSystemException {
+      throws StorageException {
     LvmChangeValidator.requireTool(context.inputs(), TOOL, TOOL);
     LvmNameValidator.checkKeyFile(keyFile);
     if (sizeBytes <= HEADER_BYTES) {
@@ -101,7 +101,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     return List.of(TOOL, "close", name);
   }
 
-  ExecutablePlan<LvmPlanStep> unlock(Unlock change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> unlock(Unlock change) throws StorageException {
     var volume = context.volume(change.volume());
     var content = requireEncrypted(volume);
     var known = VolumeTags.keyFileIn(volume.tags());
@@ -152,9 +152,9 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
   /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
   /// host, so the tag of any copy of the same volume is used.
   ///
-  /// @throws StorageSystemException.Unsupported if no key file is recorded
+  /// @throws StorageException.Unsupported if no key file is recorded
   public static String keyFileOf(LvmPlanContext context, LogicalVolumeRow snapshot)
-      throws StorageSystemException.Unsupported {
+      throws StorageException.Unsupported {
     var origin = snapshot.originUuid();
     return VolumeTags.keyFileIn(snapshot.tags())
         .or(() ->
@@ -163,7 +163,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
                 .flatMap(volume -> VolumeTags.keyFileIn(volume.tags()).stream())
                 .findFirst())
         .orElseThrow(() ->
-            new StorageSystemException.Unsupported(
+            new StorageException.Unsupported(
                 "cannot inspect %s: it is encrypted and its key file is unknown"
                     .formatted(snapshot.fullName()),
                 RemedyAction.UNLOCK_VOLUME
@@ -180,7 +180,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
         && VolumeTags.originIn(volume.tags()).filter(origin::equals).isPresent();
   }
 
-  ExecutablePlan<LvmPlanStep> lock(Lock change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> lock(Lock change) throws StorageException {
     var volume = context.volume(change.volume());
     var content = requireEncrypted(volume);
     var unlocked = content.unlocked();
@@ -214,7 +214,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
         .build();
   }
 
-  private VolumeContent requireEncrypted(LogicalVolumeRow volume) throws StorageSystemException {
+  private VolumeContent requireEncrypted(LogicalVolumeRow volume) throws StorageException {
     LvmChangeValidator.requireVisible(volume);
     LvmChangeValidator.requireNotPool(volume);
     LvmChangeValidator.requireTool(context.inputs(), TOOL, TOOL);

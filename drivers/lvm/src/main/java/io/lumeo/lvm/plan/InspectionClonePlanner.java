@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.CreateClone;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -20,10 +20,9 @@ public final class InspectionClonePlanner {
 
   /// Plans a temporary clone of a thin snapshot.
   ///
-  /// @throws StorageSystemException if the pool cannot accept another volume
+  /// @throws StorageException if the pool cannot accept another volume
   public static ExecutablePlan<LvmPlanStep> planClone(
-      String system, LvmPlanContext context, LogicalVolumeRow snapshot)
-      throws StorageSystemException {
+      String system, LvmPlanContext context, LogicalVolumeRow snapshot) throws StorageException {
     var name = cloneName(context.id());
 
     LvmChangeValidator.checkPoolAcceptsSnapshot(context, snapshot);

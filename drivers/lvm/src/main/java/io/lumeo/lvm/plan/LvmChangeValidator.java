@@ -1,5 +1,9 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.health.LvmHealthEvaluator;
 import io.lumeo.lvm.inventory.LvmHostState;
@@ -13,10 +17,6 @@ import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.storage.RaidLayout;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.util.List;
 
 /// The extents needed to grow a volume, given its layout.
@@ -15,7 +15,7 @@ import java.util.List;
 public record LvmExtentRequirement(long extents, long physicalExtents, long devices) {
 
   /// Computes the requirement for appending `more` extents to a volume.
-  static LvmExtentRequirement of(LogicalVolumeRow volume, long more) throws StorageSystemException {
+  static LvmExtentRequirement of(LogicalVolumeRow volume, long more) throws StorageException {
     if (volume.segments().isEmpty()) {
       return new LvmExtentRequirement(more, more, 1);
     }
@@ -62,7 +62,7 @@ public record LvmExtentRequirement(long extents, long physicalExtents, long devi
   }
 
   /// Checks that the group has the space outside its reserve.
-  void checkFreeSpace(LvmPlanContext context) throws StorageSystemException {
+  void checkFreeSpace(LvmPlanContext context) throws StorageException {
     if (physicalExtents > 0) {
       context.checkFreeSpace(physicalExtents, List.of());
       checkDeviceCount(context);
@@ -71,7 +71,7 @@ public record LvmExtentRequirement(long extents, long physicalExtents, long devi
 
   /// Checks for the space, reserve included.
   void checkFreeSpaceWithReserve(LvmPlanContext context, long additionalExtents)
-      throws StorageSystemException {
+      throws StorageException {
     context.checkFreeSpaceWithReserve(physicalExtents + additionalExtents);
     checkDeviceCount(context);
   }

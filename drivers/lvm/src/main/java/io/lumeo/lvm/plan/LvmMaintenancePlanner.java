@@ -1,17 +1,17 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmWarning;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
 
 /// Plans for routine maintenance. Each step may be repeated, and none touches data.
 record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  ExecutablePlan<LvmPlanStep> plan(Change.Maintain change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> plan(Change.Maintain change) throws StorageException {
     return switch (change.task()) {
       case BACKUP -> backUp();
       case METADATA -> updateMetadata();

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException.Refused;
 import java.util.regex.Pattern;
 
 /// Validates volume names, tags and paths according to lvm(8) and its sources. Rejects values that

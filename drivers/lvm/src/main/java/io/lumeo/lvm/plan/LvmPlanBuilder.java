@@ -1,13 +1,13 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.execution.LvmMetadataBackupName;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -34,7 +34,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
   }
 
   @Override
-  protected VolumeRef volume(String uuid) throws StorageSystemException {
+  protected VolumeRef volume(String uuid) throws StorageException {
     return ref(context.volume(uuid));
   }
 
@@ -59,7 +59,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
 
   /// The name of a volume that may get hidden sub-volumes must allow for their suffixes.
   @Override
-  protected void checkName(String name, @Nullable String renamed) throws StorageSystemException {
+  protected void checkName(String name, @Nullable String renamed) throws StorageException {
     var volume = renamed == null ? null : context.volume(renamed);
     boolean mayHaveParts =
         volume == null
@@ -79,7 +79,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
   }
 
   @Override
-  protected void checkRemovable(String uuid) throws StorageSystemException {
+  protected void checkRemovable(String uuid) throws StorageException {
     var volume = context.volume(uuid);
     LvmChangeValidator.requireVisible(volume);
     LvmChangeValidator.requireNotPool(volume);
@@ -93,7 +93,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
   /// Renaming and tagging are two commands. They are ordered so that a volume with a trash name
   /// always has the tag with its former name.
   @Override
-  protected void update(VolumeNameAndTagUpdate update) throws StorageSystemException {
+  protected void update(VolumeNameAndTagUpdate update) throws StorageException {
     var volume = context.volume(update.uuid());
     var name = update.storedName();
     LvmChangeValidator.requireVisible(volume);
@@ -134,7 +134,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
   }
 
   @Override
-  protected LvmPlanBuilder remove(String uuid) throws StorageSystemException {
+  protected LvmPlanBuilder remove(String uuid) throws StorageException {
     var volume = context.volume(uuid);
     if (volume.tags().contains(VolumeTags.TRASH_READ_ONLY) && !volume.readOnly()) {
       throw new Refused(

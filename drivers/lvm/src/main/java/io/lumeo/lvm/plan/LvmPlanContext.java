@@ -1,5 +1,8 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.inventory.LvmHostState;
@@ -7,9 +10,6 @@ import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport.VolumeGroup;
 import io.lumeo.lvm.report.LvmSegmentRow.ExtentRange;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.PlanId;
 import java.util.Collection;
 import java.util.List;

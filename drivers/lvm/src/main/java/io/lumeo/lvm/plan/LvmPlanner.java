@@ -1,10 +1,10 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -22,11 +22,10 @@ import java.util.Set;
 public record LvmPlanner(String system, LvmDriverConfig rules) {
   /// Plans a change.
   ///
-  /// @throws StorageSystemException if the change is unsafe or unsupported, its target does not
-  ///   exist, or space is insufficient
+  /// @throws StorageException if the change is unsafe or unsupported, its target does not exist, or
+  ///   space is insufficient
   public ExecutablePlan<LvmPlanStep> plan(
-      LvmHostState host, LvmPlanInputs inputs, Change change, PlanId id)
-      throws StorageSystemException {
+      LvmHostState host, LvmPlanInputs inputs, Change change, PlanId id) throws StorageException {
     var context = context(host, inputs, change.subject(), id);
     var builder = new LvmPlanBuilder(system, context, change);
     var snapshots = new LvmSnapshotPlanner(context, builder);
@@ -83,7 +82,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
               "LVM cannot take multiple snapshots atomically; take them one by one");
       case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
       case Change.SetGrants _, Change.SetIoLimits _ ->
-          throw new StorageSystemException.Unsupported(
+          throw new StorageException.Unsupported(
               "logical volumes have no grants or I/O limits; use a Lumeo pool or cluster");
       case Change.SetQuota _ -> throw noQuotas();
       case Change.ShrinkVolume _ ->
@@ -105,9 +104,9 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
 
   /// Returns the context of the volume group that is or contains the object with this uuid.
   ///
-  /// @throws StorageSystemException if there is none, or it may not be changed
+  /// @throws StorageException if there is none, or it may not be changed
   public LvmPlanContext context(LvmHostState host, LvmPlanInputs inputs, String uuid, PlanId id)
-      throws StorageSystemException {
+      throws StorageException {
     var group = group(host, uuid).orElseThrow(() -> LvmPlanContext.volumeNotFound(uuid));
     LvmChangeValidator.checkGroupName(group.group().name());
     LvmChangeValidator.requireWritable(host, group);
@@ -120,9 +119,9 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
 
   /// Returns the volume group that is or contains the object with this uuid.
   ///
-  /// @throws StorageSystemException.Refused if several match
+  /// @throws StorageException.Refused if several match
   public static Optional<LvmReport.VolumeGroup> group(LvmHostState host, String uuid)
-      throws StorageSystemException {
+      throws StorageException {
     var groups =
         host.report().groups().stream()
             .filter(group ->

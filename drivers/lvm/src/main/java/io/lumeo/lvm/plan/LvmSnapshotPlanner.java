@@ -1,10 +1,10 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.CreateClone;
 import io.lumeo.storage.plan.Change.CreateSnapshot;
@@ -26,7 +26,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// Beyond this number, classic snapshots noticeably slow down writes to their origin.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
 
-  ExecutablePlan<LvmPlanStep> create(CreateSnapshot change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> create(CreateSnapshot change) throws StorageException {
     var origin = requireOrigin(change.volume());
     var naming = builder.newSnapshot(origin.uuid(), change.name(), change.tags());
     if (change.store() != null) {
@@ -41,7 +41,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return planThin(origin, naming, change.active(), change.readOnly(), "snapshot").build();
   }
 
-  private LogicalVolumeRow requireOrigin(String uuid) throws StorageSystemException {
+  private LogicalVolumeRow requireOrigin(String uuid) throws StorageException {
     var origin = context.volume(uuid);
     LvmChangeValidator.requireVisible(origin);
     LvmChangeValidator.requireNotPool(origin);
@@ -53,7 +53,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   private LvmPlanBuilder planThin(
       LogicalVolumeRow source, NameAndTags naming, boolean active, boolean readOnly, String kind)
-      throws StorageSystemException {
+      throws StorageException {
     LvmChangeValidator.checkPoolAcceptsSnapshot(context, source);
     return builder
         .backUp()
@@ -97,7 +97,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   private ExecutablePlan<LvmPlanStep> planClassic(
       CreateSnapshot change, NameAndTags naming, LogicalVolumeRow origin, StoreSize size)
-      throws StorageSystemException {
+      throws StorageException {
     LvmChangeValidator.rejectStoreForThin(origin);
     LvmChangeValidator.checkCacheSnapshotSupport(context, origin);
     var store = CowStoreSizer.of(origin.sizeBytes(), context.extentBytes());
@@ -181,7 +181,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return all.stream().flatMap(tag -> Stream.of("--addtag", tag)).toList();
   }
 
-  ExecutablePlan<LvmPlanStep> createClone(CreateClone change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> createClone(CreateClone change) throws StorageException {
     var source = requireOrigin(change.source());
     var naming = builder.newClone(change);
     if (!source.isThin()) {
@@ -197,8 +197,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  ExecutablePlan<LvmPlanStep> extendStore(ExtendSnapshotStore change)
-      throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendStore(ExtendSnapshotStore change) throws StorageException {
     var snapshot = context.volume(change.snapshot());
     LvmChangeValidator.requireVisible(snapshot);
     if (!snapshot.isClassicSnapshot()) {

@@ -1,9 +1,9 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.Activate;
 import io.lumeo.storage.plan.Change.CreateVolume;
@@ -17,7 +17,7 @@ import java.util.TreeSet;
 
 /// Plans that create and activate volumes, and the steps that other plans share.
 record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  ExecutablePlan<LvmPlanStep> create(CreateVolume change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> create(CreateVolume change) throws StorageException {
     var tags = builder.newVolume(change.name(), change.tags()).tags();
     if (change.sizeBytes() <= 0) {
       throw new Refused("the volume size must be positive");
@@ -37,7 +37,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private ExecutablePlan<LvmPlanStep> createThick(
-      CreateVolume change, long extents, Set<String> tags) throws StorageSystemException {
+      CreateVolume change, long extents, Set<String> tags) throws StorageException {
     context.checkFreeSpace(extents, List.of());
     // -y wipes stale signatures in the allocated space without prompting.
     var arguments =
@@ -51,7 +51,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private ExecutablePlan<LvmPlanStep> createThin(
-      CreateVolume change, long extents, Set<String> tags) throws StorageSystemException {
+      CreateVolume change, long extents, Set<String> tags) throws StorageException {
     var pool = context.volume(change.pool());
     LvmChangeValidator.requireThinPool(pool);
     LvmChangeValidator.checkPoolAcceptsVolume(context, pool);
@@ -101,7 +101,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         context, "create volume %s".formatted(context.qualify(name)), name, kind, arguments);
   }
 
-  ExecutablePlan<LvmPlanStep> activate(Activate change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> activate(Activate change) throws StorageException {
     var volume = context.volume(change.volume());
     LvmChangeValidator.requireVisible(volume);
     builder.affects(volume);
@@ -121,7 +121,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private ExecutablePlan<LvmPlanStep> completeMerge(LogicalVolumeRow volume)
-      throws StorageSystemException {
+      throws StorageException {
     LvmChangeValidator.requireNotInUse(volume);
     var snapshot =
         context.group().volumes().stream()
@@ -206,8 +206,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .withUndo(LvmCommandBuilder.of("lvchange", "-ay", "-K", full));
   }
 
-  private ExecutablePlan<LvmPlanStep> deactivate(LogicalVolumeRow volume)
-      throws StorageSystemException {
+  private ExecutablePlan<LvmPlanStep> deactivate(LogicalVolumeRow volume) throws StorageException {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
           "%s is a classic snapshot, and deactivating it would also deactivate its origin"

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.RollBack;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -24,7 +24,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static final String MERGING_NAME = "lumeo-merge-";
   private static final String REPLACEMENT_NAME = "lumeo-rollback-";
 
-  ExecutablePlan<LvmPlanStep> rollBack(RollBack change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> rollBack(RollBack change) throws StorageException {
     var volume = context.volume(change.volume());
     var snapshot = context.volume(change.snapshot());
     LvmChangeValidator.requireVisible(volume);
@@ -105,7 +105,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private void addSafetySnapshot(LogicalVolumeRow volume, LogicalVolumeRow snapshot, String name)
-      throws StorageSystemException {
+      throws StorageException {
     var naming = builder.newSnapshot(volume.uuid(), name, List.of());
     if (snapshot.isThin()) {
       LvmChangeValidator.checkPoolAcceptsSnapshot(context, volume);
@@ -126,7 +126,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// Renames the snapshot for the merge, and puts a snapshot of it in its place.
-  private String preserveSnapshot(LogicalVolumeRow snapshot) throws StorageSystemException {
+  private String preserveSnapshot(LogicalVolumeRow snapshot) throws StorageException {
     if (!snapshot.isThin()) {
       throw new Refused(
           ("cannot keep classic snapshot %s because the merge consumes it; roll back"
@@ -172,8 +172,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
   /// that undoing the plan loses no write.
-  private void replace(LogicalVolumeRow volume, LogicalVolumeRow snapshot)
-      throws StorageSystemException {
+  private void replace(LogicalVolumeRow volume, LogicalVolumeRow snapshot) throws StorageException {
     var name = volume.fullName();
     var temporary = REPLACEMENT_NAME + context.id().shortId();
     LvmChangeValidator.requireNotInUse(volume);

@@ -1,11 +1,11 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.BeginCopy;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 /// snapshot of the previous copy, so complete copies are never rewritten and an interrupted one
 /// damages no other.
 record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  ExecutablePlan<LvmPlanStep> begin(BeginCopy change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> begin(BeginCopy change) throws StorageException {
     var pool = context.volume(change.pool());
     LvmChangeValidator.requireThinPool(pool);
     LvmChangeValidator.checkPoolAcceptsVolume(context, pool);
@@ -58,7 +58,7 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private ExecutablePlan<LvmPlanStep> beginIncremental(
-      BeginCopy change, NameAndTags copy, String uuid) throws StorageSystemException {
+      BeginCopy change, NameAndTags copy, String uuid) throws StorageException {
     var base = context.volume(uuid);
     LvmChangeValidator.requireVisible(base);
     LvmChangeValidator.requireStable(base);
@@ -76,7 +76,7 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  ExecutablePlan<LvmPlanStep> seal(String uuid, boolean complete) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> seal(String uuid, boolean complete) throws StorageException {
     var volume = context.volume(uuid);
     var name = volume.fullName();
     LvmChangeValidator.requireVisible(volume);

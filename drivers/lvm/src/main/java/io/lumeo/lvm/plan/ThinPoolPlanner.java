@@ -1,13 +1,13 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.inventory.VolumeUsageCalculator;
 import io.lumeo.lvm.plan.PlanStepCondition.CreatedVolumeKind;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.Pool.AutoExtendRule;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.CreateThinPool;
 import io.lumeo.storage.plan.Change.ExtendPoolData;
@@ -43,7 +43,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// A text dump is several times larger than the metadata.
   private static final long MAX_DUMP_BYTES = 256L << 20;
 
-  ExecutablePlan<LvmPlanStep> create(CreateThinPool change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> create(CreateThinPool change) throws StorageException {
     builder.reserveName(change.name());
 
     if (change.dataBytes() <= 0) {
@@ -104,7 +104,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private void createDirectly(CreateThinPool change, long data, long metadata, long chunk)
-      throws StorageSystemException {
+      throws StorageException {
     var arguments =
         new ArrayList<>(List.of("-y", "--type", "thin-pool", "-l", Long.toString(data)));
     arguments.addAll(List.of("--poolmetadatasize", metadata * context.extentBytes() + "b"));
@@ -127,7 +127,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// LVM accepts only one device list per pool. To place data and metadata on separate devices,
   /// both are created as volumes and then converted.
   private void createFromVolumes(CreateThinPool change, long data, long metadata, long chunk)
-      throws StorageSystemException {
+      throws StorageException {
     var metadataName = "lumeo-meta-" + context.id().shortId();
     builder.reserveName(metadataName);
     builder
@@ -159,7 +159,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private LvmPlanStep part(CreateThinPool change, String name, long extents, List<String> devices)
-      throws StorageSystemException {
+      throws StorageException {
     var arguments = new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", name));
     arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
     arguments.add(context.groupName());
@@ -167,7 +167,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return LvmVolumePlanner.createStep(context, name, CreatedVolumeKind.THICK, arguments);
   }
 
-  ExecutablePlan<LvmPlanStep> extendData(ExtendPoolData change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendData(ExtendPoolData change) throws StorageException {
     var pool = pool(change.pool());
     LvmChangeValidator.requireHealthyPool(context.host(), pool);
     LvmChangeValidator.requireNoShrink(
@@ -203,7 +203,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The extra extents that LVM takes when a pool's data outgrow its metadata estimate.
   private long impliedMetadataExtents(LogicalVolumeRow pool, long dataExtents)
-      throws StorageSystemException {
+      throws StorageException {
     long chunk = VolumeUsageCalculator.chunkBytes(pool);
     if (chunk == 0) {
       return 0;
@@ -224,7 +224,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         LvmChangeValidator.MAX_METADATA_BYTES);
   }
 
-  private LogicalVolumeRow pool(String uuid) throws StorageSystemException {
+  private LogicalVolumeRow pool(String uuid) throws StorageException {
     var pool = context.volume(uuid);
     LvmChangeValidator.requireThinPool(pool);
     LvmChangeValidator.requireStable(pool);
@@ -242,8 +242,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .orElse(new LogicalVolumeRow(pool.row(), List.of()));
   }
 
-  ExecutablePlan<LvmPlanStep> extendMetadata(ExtendPoolMetadata change)
-      throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendMetadata(ExtendPoolMetadata change) throws StorageException {
     var pool = pool(change.pool());
     LvmChangeValidator.requireExtendableMetadata(context.host(), pool);
     LvmChangeValidator.requireNoShrink(
@@ -281,7 +280,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  ExecutablePlan<LvmPlanStep> repair(RepairPoolMetadata change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> repair(RepairPoolMetadata change) throws StorageException {
     var pool = pool(change.pool());
     LvmChangeValidator.requireInactivePool(context, pool);
     LvmChangeValidator.requireNoPriorRepair(context, pool);
@@ -360,7 +359,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .expect("the readable metadata is saved in %s.gz", file);
   }
 
-  ExecutablePlan<LvmPlanStep> setDiscards(SetDiscards change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> setDiscards(SetDiscards change) throws StorageException {
     var pool = pool(change.pool());
     if (!DISCARDS.contains(change.mode())) {
       throw new Refused(
@@ -391,8 +390,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  ExecutablePlan<LvmPlanStep> setErrorIfNoSpace(SetErrorIfNoSpace change)
-      throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageException {
     var pool = pool(change.pool());
     var name = pool.fullName();
     builder.affects(pool);
@@ -418,7 +416,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return LvmCommandBuilder.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
   }
 
-  ExecutablePlan<LvmPlanStep> setAutoExtend(SetAutoExtend change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> setAutoExtend(SetAutoExtend change) throws StorageException {
     var pool = pool(change.pool());
     var rule = change.rule();
     checkRule(rule);

@@ -1,11 +1,11 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LvmSegmentLocationFormatter;
 import io.lumeo.lvm.report.VolumeGroupBackup;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change.AddDevices;
 import io.lumeo.storage.plan.Change.RestoreGroupMetadata;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -14,7 +14,7 @@ import java.util.TreeSet;
 
 /// Plans changes to volume groups.
 record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  ExecutablePlan<LvmPlanStep> addDevices(AddDevices change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> addDevices(AddDevices change) throws StorageException {
     if (!change.pool().equals(context.groupUuid())) {
       throw new Refused("devices can only be added to a volume group, not to a thin pool");
     }
@@ -43,7 +43,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder.build();
   }
 
-  private void checkAddable(String path) throws StorageSystemException {
+  private void checkAddable(String path) throws StorageException {
     for (var group : context.host().report().groups()) {
       if (group.device(path).isPresent()) {
         throw new Refused(
@@ -69,8 +69,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireBlankDevice(path, content);
   }
 
-  ExecutablePlan<LvmPlanStep> restoreMetadata(RestoreGroupMetadata change)
-      throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> restoreMetadata(RestoreGroupMetadata change) throws StorageException {
     LvmNameValidator.checkFile(change.backup());
     if (context.hasThinPools()) {
       throw new Refused(

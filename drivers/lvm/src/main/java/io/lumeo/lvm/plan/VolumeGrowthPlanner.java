@@ -1,13 +1,13 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change.ExtendVolume;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.GrowFileSystem;
@@ -24,7 +24,7 @@ import java.util.Set;
 record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
 
-  ExecutablePlan<LvmPlanStep> extend(ExtendVolume change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extend(ExtendVolume change) throws StorageException {
     var volume = requireGrowable(change.volume());
     LvmChangeValidator.requireNoShrink(
         context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
@@ -68,7 +68,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     };
   }
 
-  private LogicalVolumeRow requireGrowable(String uuid) throws StorageSystemException {
+  private LogicalVolumeRow requireGrowable(String uuid) throws StorageException {
     var volume = context.volume(uuid);
     LvmChangeValidator.requireVisible(volume);
     LvmChangeValidator.requireNotPool(volume);
@@ -80,7 +80,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return volume;
   }
 
-  private void checkPool(LogicalVolumeRow volume) throws StorageSystemException {
+  private void checkPool(LogicalVolumeRow volume) throws StorageException {
     var pool = context.group().volume(volume.pool());
     if (volume.isThin() && pool.isPresent()) {
       LvmChangeValidator.requireHealthyPool(context.host(), pool.get());
@@ -126,7 +126,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The volume has the wanted size; its file system may not.
   private ExecutablePlan<LvmPlanStep> finishGrowth(LogicalVolumeRow volume, boolean withFileSystem)
-      throws StorageSystemException {
+      throws StorageException {
     if (withFileSystem && !fileSystemFillsVolume(volume)) {
       contentGrowthSteps(volume, false).forEach(builder::step);
       return builder
@@ -137,7 +137,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder.noChange("%s already has this size".formatted(volume.fullName()));
   }
 
-  ExecutablePlan<LvmPlanStep> growFileSystem(GrowFileSystem change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> growFileSystem(GrowFileSystem change) throws StorageException {
     var volume = requireGrowable(change.volume());
     builder.affects(volume);
     var steps = contentGrowthSteps(volume, false);
@@ -158,7 +158,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// @param larger whether the volume is extended right before
   /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
   private List<LvmPlanStep> contentGrowthSteps(LogicalVolumeRow volume, boolean larger)
-      throws StorageSystemException {
+      throws StorageException {
     if (!volume.active()) {
       throw new Refused(
           "%s is inactive, so its content cannot be probed; activate it, or grow the volume only"
@@ -213,7 +213,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private List<LvmPlanStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content)
-      throws StorageSystemException {
+      throws StorageException {
     LvmChangeValidator.requireTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
       throw new Refused(
@@ -224,7 +224,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private List<LvmPlanStep> extSteps(LogicalVolumeRow volume, VolumeContent content)
-      throws StorageSystemException {
+      throws StorageException {
     LvmChangeValidator.requireTool(context.inputs(), "resize2fs", "e2fsprogs");
     var unlocked = content.unlocked();
     var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
@@ -259,7 +259,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .withTimeout(LvmPlanStep.LONG_TIMEOUT);
   }
 
-  ExecutablePlan<LvmPlanStep> trim(Trim change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> trim(Trim change) throws StorageException {
     var volume = context.volume(change.volume());
     LvmChangeValidator.requireVisible(volume);
     LvmChangeValidator.requireStable(volume);

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.report;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,9 +31,9 @@ public record DeviceMapperUuid(String volume, String layer) {
 
   /// Runs a [#listing] and returns LVM's devices, keyed by their other fields joined with colons.
   ///
-  /// @throws StorageSystemException if `dmsetup` fails
+  /// @throws StorageException if `dmsetup` fails
   public static Map<String, DeviceMapperUuid> list(HostCommandRunner host, HostCommand listing)
-      throws StorageSystemException {
+      throws StorageException {
     var devices = new HashMap<String, DeviceMapperUuid>();
     for (var line : host.expectSuccess(listing).lines().toList()) {
       var fields = Stream.of(line.split("\t", -1)).map(String::strip).toList();

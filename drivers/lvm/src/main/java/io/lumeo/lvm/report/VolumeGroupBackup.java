@@ -1,6 +1,6 @@
 package io.lumeo.lvm.report;
 
-import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.block.StorageException.Refused;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -20,9 +20,9 @@ public final class DeviceChecksumReader {
   /// Returns a checksum for each unit, and continues after read errors.
   ///
   /// @param units together, the ranges of the channel
-  /// @throws StorageSystemException if a read fails for another reason than the medium
+  /// @throws StorageException if a read fails for another reason than the medium
   public static List<String> read(VolumeRangeChannel channel, List<VolumeRange> units)
-      throws StorageSystemException {
+      throws StorageException {
     var checksums = new ArrayList<String>();
     long position = 0;
     boolean hasFailed = false;
@@ -40,13 +40,13 @@ public final class DeviceChecksumReader {
   }
 
   private static String checksum(VolumeRangeChannel channel, long begin, long end)
-      throws StorageSystemException {
+      throws StorageException {
     var digest = Sha256.newDigest();
     try {
       for (long at = begin; at < end; at += VolumeRangeChannel.MAX_IO_BYTES) {
         digest.update(channel.read(at, (int) Math.min(VolumeRangeChannel.MAX_IO_BYTES, end - at)));
       }
-    } catch (StorageSystemException.CommandFailed failure) {
+    } catch (StorageException.CommandFailed failure) {
       if (!failure.getMessage().contains(READ_ERROR)) {
         throw failure;
       }

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channel;
@@ -32,14 +32,14 @@ final class DeviceStream {
   ///
   /// @param position the device offset at which its output begins
   static DeviceStream openForReading(HostCommandRunner host, HostCommand command, long position)
-      throws StorageSystemException {
+      throws StorageException {
     var pipe = pipe();
     return start(host, pipe, command.withSink(pipe.sink()), pipe.sink(), position);
   }
 
   /// Starts a command to write to.
   static DeviceStream openForWriting(HostCommandRunner host, HostCommand command, long position)
-      throws StorageSystemException {
+      throws StorageException {
     var pipe = pipe();
     return start(host, pipe, command.withSource(pipe.source()), pipe.source(), position);
   }
@@ -70,7 +70,7 @@ final class DeviceStream {
     return position;
   }
 
-  ByteBuffer read(int lengthBytes) throws StorageSystemException {
+  ByteBuffer read(int lengthBytes) throws StorageException {
     var bytes = ByteBuffer.allocate(lengthBytes);
     try {
       int read;
@@ -90,7 +90,7 @@ final class DeviceStream {
     return bytes.flip();
   }
 
-  void write(ByteBuffer bytes) throws StorageSystemException {
+  void write(ByteBuffer bytes) throws StorageException {
     position += bytes.remaining();
     var rest = bytes.duplicate();
     try {
@@ -105,7 +105,7 @@ final class DeviceStream {
     }
   }
 
-  private StorageSystemException interrupted(IOException e) {
+  private StorageException interrupted(IOException e) {
     return Thread.currentThread().isInterrupted()
         ? new Cancelled("the volume transfer on %s was interrupted".formatted(host.host()))
         : new CommandFailed(
@@ -113,17 +113,17 @@ final class DeviceStream {
   }
 
   /// Closes the command's input and waits until all is written.
-  void finish() throws StorageSystemException {
+  void finish() throws StorageException {
     close(pipe.sink());
     await();
   }
 
   /// Stops reading. The command may then fail on its next write, which is ignored.
-  void abandon() throws StorageSystemException {
+  void abandon() throws StorageException {
     close(pipe.source());
     try {
       await();
-    } catch (CommandFailed | StorageSystemException.Unreachable expected) {
+    } catch (CommandFailed | StorageException.Unavailable expected) {
       return;
     }
   }
@@ -136,11 +136,11 @@ final class DeviceStream {
     }
   }
 
-  private void await() throws StorageSystemException {
+  private void await() throws StorageException {
     try {
       command.get();
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof StorageSystemException failure) {
+      if (e.getCause() instanceof StorageException failure) {
         throw failure;
       }
       throw new IllegalStateException(e.getCause());

@@ -1,11 +1,11 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.plan.LvmPlanStep;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -39,7 +39,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   /// Removes the device and whatever else was set up for it.
   interface Cleanup extends AutoCloseable {
     @Override
-    void close() throws StorageSystemException;
+    void close() throws StorageException;
   }
 
   /// @param name of a device that was [created][#create]
@@ -56,7 +56,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   /// @param volume the device of the volume
   static void create(
       HostCommandRunner host, String name, String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     var create =
         writable
             ? HostCommand.of("dmsetup", "create", name)
@@ -94,7 +94,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
 
   /// Sequential reads share one `dd` process.
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageException {
     if (readStream == null || readStream.position() != position) {
       closeStreams();
       var read =
@@ -111,7 +111,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
     }
     try {
       return readStream.read(lengthBytes);
-    } catch (StorageSystemException.CommandFailed failure) {
+    } catch (StorageException.CommandFailed failure) {
       hasReadFailed = true;
       closeStreams();
       throw failure;
@@ -120,7 +120,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
 
   /// Sequential writes share one `dd` process, which syncs before it exits.
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+  public void write(long position, ByteBuffer bytes) throws StorageException {
     if (writeStream == null || writeStream.position() != position) {
       closeStreams();
       var write =
@@ -140,7 +140,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   }
 
   /// Ends the open `dd`.
-  private void closeStreams() throws StorageSystemException {
+  private void closeStreams() throws StorageException {
     var read = readStream;
     var written = writeStream;
     readStream = null;
@@ -155,7 +155,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
 
   /// Verifies the discard: a pool may ignore it, or a partial chunk.
   @Override
-  public void zero() throws StorageSystemException {
+  public void zero() throws StorageException {
     closeStreams();
     host.run(HostCommand.of("blkdiscard", device()).withTimeout(LvmPlanStep.LONG_TIMEOUT));
     var isEmpty =
@@ -184,7 +184,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   }
 
   @Override
-  public byte[] digest() throws StorageSystemException {
+  public byte[] digest() throws StorageException {
     closeStreams();
     var checksum =
         host.expectSuccess(
@@ -194,7 +194,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
 
   /// Also runs on an interrupted thread, or the device would leak.
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     try (var _ = DeferredInterrupt.begin();
         cleanup) {
       closeStreams();
@@ -202,7 +202,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   }
 
   /// Removes the device if it exists. Retries while it is briefly open, as by udev.
-  static void remove(HostCommandRunner host, String name) throws StorageSystemException {
+  static void remove(HostCommandRunner host, String name) throws StorageException {
     var command = HostCommand.of("dmsetup", "remove", "--retry", name);
     var removed = host.run(command);
     if (!removed.succeeded() && host.run(HostCommand.of("dmsetup", "info", name)).succeeded()) {

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.plan.PlanId;
@@ -39,20 +39,20 @@ public record MappingDeviceTracker(
   public interface VolumeActivator {
     /// Sets the activation state.
     ///
-    /// @throws StorageSystemException if LVM cannot change it
-    void setActive(InactiveVolume volume, boolean active) throws StorageSystemException;
+    /// @throws StorageException if LVM cannot change it
+    void setActive(InactiveVolume volume, boolean active) throws StorageException;
   }
 
   /// Opens extents of a volume as one device, activating the volume if needed.
   ///
-  /// @throws StorageSystemException if the marker, the activation or the mapping fails
+  /// @throws StorageException if the marker, the activation or the mapping fails
   public VolumeRangeChannel open(
       PlanId id,
       String device,
       Optional<InactiveVolume> inactive,
       List<VolumeRange> parts,
       boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
     var held = locks.acquire(name, "parts of " + device);
     ExtentMappingDevice.Cleanup cleanup =
@@ -72,7 +72,7 @@ public record MappingDeviceTracker(
         ExtentMappingDevice.create(host, name, device, parts, writable);
       }
       return new ExtentMappingDevice(host, name, VolumeRange.totalBytes(parts), cleanup);
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       // A cleanup failure is suppressed; the marker stays for the next caller.
       try (cleanup) {
         throw e;
@@ -83,10 +83,10 @@ public record MappingDeviceTracker(
   /// The device mapper cannot map a volume that is mounted, but it can map a loop device on it.
   /// Direct I/O bypasses the buffers that the file system has changed in memory.
   private void createOnActive(String name, String device, List<VolumeRange> parts)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       ExtentMappingDevice.create(host, name, device, parts, false);
-    } catch (StorageSystemException.CommandFailed direct) {
+    } catch (StorageException.CommandFailed direct) {
       try (var _ = DeferredInterrupt.begin()) {
         var sectorBytes = host.expectSuccess(HostCommand.of("blockdev", "--getss", device)).strip();
         var loop =
@@ -106,7 +106,7 @@ public record MappingDeviceTracker(
             () -> host.expectSuccess(HostCommand.of("losetup", "--detach", loop))) {
           ExtentMappingDevice.create(host, name, loop, parts, false);
         }
-      } catch (StorageSystemException.CommandFailed throughLoop) {
+      } catch (StorageException.CommandFailed throughLoop) {
         direct.addSuppressed(throughLoop);
         throw direct;
       }
@@ -117,7 +117,7 @@ public record MappingDeviceTracker(
   /// open the mapping even while a thin pool holds the device.
   <T> T throughMapping(
       PlanId id, String device, long sizeBytes, MetadataSnapshotManager.MetadataReader<T> reader)
-      throws StorageSystemException {
+      throws StorageException {
     var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
     try (var _ = locks.acquire(name, "parts of " + device);
         ExtentMappingDevice.Cleanup _ = () -> release(name)) {
@@ -131,18 +131,18 @@ public record MappingDeviceTracker(
   }
 
   /// Records the device before it is created.
-  void writeMarker(String name, Optional<InactiveVolume> inactive) throws StorageSystemException {
+  void writeMarker(String name, Optional<InactiveVolume> inactive) throws StorageException {
     var mark = markerDirectory.resolve(name);
     try {
       StateFileWriter.write(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
     } catch (IOException e) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot open the volume: cannot write %s: %s".formatted(mark, e.getMessage()));
     }
   }
 
   /// The marker is deleted last, so that a failed cleanup is retried.
-  private void release(String name) throws StorageSystemException {
+  private void release(String name) throws StorageException {
     ExtentMappingDevice.remove(host, name);
     var mark = markerDirectory.resolve(name);
     try {
@@ -152,47 +152,46 @@ public record MappingDeviceTracker(
       }
       Files.deleteIfExists(mark);
     } catch (IOException e) {
-      throw new StorageSystemException.Refused(
-          "cannot remove %s: %s".formatted(mark, e.getMessage()));
+      throw new StorageException.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
     }
     locks.delete(name);
   }
 
   /// Whether there may be leftovers.
   ///
-  /// @throws StorageSystemException if the marker directory cannot be read
-  public boolean hasMarkers() throws StorageSystemException {
+  /// @throws StorageException if the marker directory cannot be read
+  public boolean hasMarkers() throws StorageException {
     return !listMarkers().isEmpty();
   }
 
   /// Removes the devices left by killed processes.
   ///
-  /// @throws StorageSystemException if the markers cannot be accessed or the host is unreachable
-  public void releaseLeftovers() throws StorageSystemException {
+  /// @throws StorageException if the markers cannot be accessed or the host is unreachable
+  public void releaseLeftovers() throws StorageException {
     for (var name : listMarkers()) {
       releaseIfUnlocked(name);
     }
   }
 
-  private void releaseIfUnlocked(String name) throws StorageSystemException {
+  private void releaseIfUnlocked(String name) throws StorageException {
     try (var held = locks.tryAcquire(name, name).orElse(null)) {
       if (held != null) {
         release(name);
       }
-    } catch (StorageSystemException.CommandFailed e) {
+    } catch (StorageException.CommandFailed e) {
       // It stays marked for a retry, and blocks no other volume.
       return;
     }
   }
 
-  private List<String> listMarkers() throws StorageSystemException {
+  private List<String> listMarkers() throws StorageException {
     if (!Files.isDirectory(markerDirectory)) {
       return List.of();
     }
     try (var files = Files.list(markerDirectory)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     } catch (IOException e) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot read %s: %s".formatted(markerDirectory, e.getMessage()));
     }
   }

@@ -1,12 +1,12 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.plan.LvmChangeValidator;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
@@ -39,7 +39,7 @@ public record MetadataSnapshotManager(
     /// Reads the metadata.
     ///
     /// @param device the metadata device
-    T read(String device) throws StorageSystemException;
+    T read(String device) throws StorageException;
   }
 
   /// Whether the pool may have a leftover reservation.
@@ -50,8 +50,8 @@ public record MetadataSnapshotManager(
   /// Releases reservations that killed processes left in active pools. One that cannot be released
   /// now stays marked.
   ///
-  /// @throws StorageSystemException if the host is unreachable or a marker cannot be removed
-  public void releaseLeftovers(LvmHostState state) throws StorageSystemException {
+  /// @throws StorageException if the host is unreachable or a marker cannot be removed
+  public void releaseLeftovers(LvmHostState state) throws StorageException {
     for (var pool : state.report().thinPools().toList()) {
       if (pool.active() && isMarked(pool.uuid())) {
         releaseIfUnlocked(pool);
@@ -59,12 +59,12 @@ public record MetadataSnapshotManager(
     }
   }
 
-  private void releaseIfUnlocked(LogicalVolumeRow pool) throws StorageSystemException {
+  private void releaseIfUnlocked(LogicalVolumeRow pool) throws StorageException {
     try (var held = locks.tryAcquire(pool.uuid(), lockDescription(pool)).orElse(null)) {
       if (held != null) {
         release(pool.deviceName(), markerDirectory.resolve(pool.uuid()));
       }
-    } catch (StorageSystemException.CommandFailed e) {
+    } catch (StorageException.CommandFailed e) {
       // Harmless: the marker stays, so the next caller retries.
       return;
     }
@@ -77,9 +77,9 @@ public record MetadataSnapshotManager(
   /// Reserves the metadata snapshot while the callback runs. Under the lock, any marker is stale.
   /// Its snapshot may be filling the metadata, so it is released before the space check.
   ///
-  /// @throws StorageSystemException.Refused if the pool has too little free metadata space
+  /// @throws StorageException.Refused if the pool has too little free metadata space
   <T> T withSnapshot(LvmHostState state, LogicalVolumeRow pool, MetadataReader<T> reader)
-      throws StorageSystemException {
+      throws StorageException {
     var device = pool.deviceName();
     var marker = markerDirectory.resolve(pool.uuid());
     try (var _ = locks.acquire(pool.uuid(), lockDescription(pool))) {
@@ -90,7 +90,7 @@ public record MetadataSnapshotManager(
       createMarker(marker);
       try {
         host.expectSuccess(message(device, "reserve_metadata_snap"));
-      } catch (StorageSystemException.CommandFailed notReserved) {
+      } catch (StorageException.CommandFailed notReserved) {
         // Another program holds it, so it must not be released.
         removeMarker(marker);
         throw notReserved;
@@ -109,10 +109,10 @@ public record MetadataSnapshotManager(
   }
 
   private static void checkFreeSpace(LvmHostState state, LogicalVolumeRow pool)
-      throws StorageSystemException.Refused {
+      throws StorageException.Refused {
     LvmChangeValidator.requireHealthyPool(state, pool);
     if (isTooFull(pool)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           ("the metadata of %s is more than %d %% full and could fill up while it is read;"
                   + " extend it first")
               .formatted(pool.fullName(), MAX_METADATA_PERCENT));
@@ -125,7 +125,7 @@ public record MetadataSnapshotManager(
   }
 
   /// Also runs on an interrupted thread, or the snapshot would leak.
-  private void release(String device, Path marker) throws StorageSystemException {
+  private void release(String device, Path marker) throws StorageException {
     try (var _ = DeferredInterrupt.begin()) {
       var command = message(device, "release_metadata_snap");
       var released = host.run(command);
@@ -136,21 +136,20 @@ public record MetadataSnapshotManager(
     }
   }
 
-  private static void createMarker(Path marker) throws StorageSystemException {
+  private static void createMarker(Path marker) throws StorageException {
     try {
       StateFileWriter.write(marker, "");
     } catch (IOException e) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot read the pool metadata: cannot write %s: %s".formatted(marker, e.getMessage()));
     }
   }
 
-  private static void removeMarker(Path marker) throws StorageSystemException {
+  private static void removeMarker(Path marker) throws StorageException {
     try {
       Files.deleteIfExists(marker);
     } catch (IOException e) {
-      throw new StorageSystemException.Refused(
-          "cannot remove %s: %s".formatted(marker, e.getMessage()));
+      throw new StorageException.Refused("cannot remove %s: %s".formatted(marker, e.getMessage()));
     }
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,9 +37,9 @@ public record SnapshotSpaceReader(
 
   /// Returns the space held by a pool's snapshots; empty if the pool has none or is inactive.
   ///
-  /// @throws StorageSystemException.Refused if the pool has too little free metadata space
+  /// @throws StorageException.Refused if the pool has too little free metadata space
   public List<ReclaimableSnapshotSpace> read(LvmHostState state, String poolUuid)
-      throws StorageSystemException {
+      throws StorageException {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
         if (pool.uuid().equals(poolUuid) && pool.isThinPool() && pool.active()) {
@@ -57,7 +57,7 @@ public record SnapshotSpaceReader(
   }
 
   private List<ReclaimableSnapshotSpace> read(String metadata, List<LogicalVolumeRow> thin)
-      throws StorageSystemException {
+      throws StorageException {
     var unique = readExclusiveBytes(metadata);
     var successors = successors(thin);
     var spaces = new ArrayList<ReclaimableSnapshotSpace>();
@@ -85,10 +85,10 @@ public record SnapshotSpaceReader(
   /// read once; sets with a volume in a pool that is inactive or too large are omitted.
   ///
   /// @param sets disjoint sets of uuids
-  /// @throws StorageSystemException if the metadata cannot be read or the operation is cancelled
+  /// @throws StorageException if the metadata cannot be read or the operation is cancelled
   public Map<String, Long> freedBytes(
       LvmHostState state, Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var keys = new HashMap<String, String>();
     sets.forEach((key, uuids) -> uuids.forEach(uuid -> keys.put(uuid, key)));
     var unmeasured = new HashMap<>(keys);
@@ -110,7 +110,7 @@ public record SnapshotSpaceReader(
         if (pool.active() && thin.stream().anyMatch(row -> keys.containsKey(row.uuid()))) {
           progress.report("count the blocks of " + pool.fullName(), bytes.size(), sets.size());
           if (progress.isCancelled()) {
-            throw new StorageSystemException.Cancelled(
+            throw new StorageException.Cancelled(
                 "the space calculation was stopped before it reached pool " + pool.fullName());
           }
           var freed =
@@ -131,7 +131,7 @@ public record SnapshotSpaceReader(
   /// `thin_ls` is much faster than a dump, but measures only single devices.
   private Map<String, Long> freedInPool(
       String metadata, List<LogicalVolumeRow> thin, Map<String, String> keys)
-      throws StorageSystemException {
+      throws StorageException {
     var keysById = new HashMap<Long, String>();
     for (var volume : thin) {
       var key = keys.get(volume.uuid());
@@ -155,14 +155,14 @@ public record SnapshotSpaceReader(
 
   /// The output is captured, because the root helper does not stream.
   private Map<String, Long> countInDump(String metadata, Map<Long, String> keysById)
-      throws StorageSystemException {
+      throws StorageException {
     var dump =
         host.run(
             HostCommand.of("thin_dump", "--metadata-snap", metadata)
                 .withTimeout(DEADLINE)
                 .withOutputLimit(DUMP_LIMIT_BYTES));
     if (!dump.succeeded()) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "thin_dump failed on %s: %s".formatted(host.host(), dump.errorLine()));
     }
     return ThinDumpSpaceCounter.count(dump.stdout(), keysById);
@@ -196,7 +196,7 @@ public record SnapshotSpaceReader(
   }
 
   /// Bytes that are mapped by one device alone, by thin id.
-  private Map<Long, Long> readExclusiveBytes(String metadata) throws StorageSystemException {
+  private Map<Long, Long> readExclusiveBytes(String metadata) throws StorageException {
     var listed =
         host.expectSuccess(
             HostCommand.of("thin_ls", "-m", "--no-headers", "-o", "DEV,EXCLUSIVE_BYTES", metadata)
@@ -211,11 +211,11 @@ public record SnapshotSpaceReader(
     return unique;
   }
 
-  private long number(String field, String line) throws StorageSystemException {
+  private long number(String field, String line) throws StorageException {
     try {
       return Long.parseLong(field);
     } catch (NumberFormatException e) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "unexpected thin_ls output on %s: '%s'".formatted(host.host(), line), e);
     }
   }
@@ -223,7 +223,7 @@ public record SnapshotSpaceReader(
   /// Returns the bytes that the first device maps and does not share with the second; empty if the
   /// comparison fails or times out.
   private Optional<Long> onlyInFirst(String metadata, long first, long second)
-      throws StorageSystemException {
+      throws StorageException {
     var command =
         ThinDeltaReader.command(metadata, first, second)
             .withTimeout(DELTA_DEADLINE)
@@ -233,7 +233,7 @@ public record SnapshotSpaceReader(
       return result.succeeded() && !result.truncated()
           ? Optional.of(ThinDeltaParser.parse(result.stdout()).bytes())
           : Optional.empty();
-    } catch (StorageSystemException.TimedOut tooLong) {
+    } catch (StorageException.TimedOut tooLong) {
       // The exclusive bytes remain as a lower bound.
       return Optional.empty();
     }

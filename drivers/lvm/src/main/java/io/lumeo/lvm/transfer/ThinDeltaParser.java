@@ -1,7 +1,7 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class ThinDeltaParser extends XmlTagChannel {
   }
 
   /// Parses a whole output for two devices of one size.
-  static SnapshotDelta parse(String text) throws StorageSystemException {
+  static SnapshotDelta parse(String text) throws StorageException {
     var parser = new ThinDeltaParser(Long.MAX_VALUE);
     text.chars().forEach(next -> parser.accept((char) next));
     return parser.delta();
@@ -95,10 +95,10 @@ final class ThinDeltaParser extends XmlTagChannel {
 
   /// Returns the changes of the first device.
   ///
-  /// @throws StorageSystemException.CommandFailed if the output is unrecognized or incomplete
-  SnapshotDelta delta() throws StorageSystemException {
+  /// @throws StorageException.CommandFailed if the output is unrecognized or incomplete
+  SnapshotDelta delta() throws StorageException {
     if (!complete) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "incomplete thin_delta output; check that thin-provisioning-tools is version 0.9"
               + " or newer");
     }

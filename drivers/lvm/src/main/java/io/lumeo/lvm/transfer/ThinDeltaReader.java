@@ -1,5 +1,6 @@
 package io.lumeo.lvm.transfer;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.DmStatusReader;
@@ -7,7 +8,6 @@ import io.lumeo.lvm.plan.LvmChangeValidator;
 import io.lumeo.lvm.plan.LvmPlanContext;
 import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
@@ -28,16 +28,16 @@ public record ThinDeltaReader(
   ///
   /// @param snapshot the snapshot's uuid
   /// @param base the other uuid, or null to compare with an empty volume
-  /// @throws StorageSystemException if they are not thin volumes of one pool, or its metadata
-  ///   cannot be read
+  /// @throws StorageException if they are not thin volumes of one pool, or its metadata cannot be
+  ///   read
   public SnapshotDelta between(LvmPlanContext context, String snapshot, @Nullable String base)
-      throws StorageSystemException {
+      throws StorageException {
     var first = context.volume(snapshot);
     LvmChangeValidator.requireCopyable(context, first);
     var second = base == null ? first : context.volume(base);
     LvmChangeValidator.requireCopyable(context, second);
     if (!first.poolUuid().equals(second.poolUuid())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot compare %s and %s: they are in different pools"
               .formatted(first.fullName(), second.fullName()));
     }
@@ -67,9 +67,9 @@ public record ThinDeltaReader(
   /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool
   /// cannot reserve a metadata snapshot.
   ///
-  /// @throws StorageSystemException if the volume cannot be replicated or `thin_dump` fails
+  /// @throws StorageException if the volume cannot be replicated or `thin_dump` fails
   public List<VolumeRange> inherited(LvmPlanContext context, String snapshot)
-      throws StorageSystemException {
+      throws StorageException {
     var volume = context.volume(snapshot);
     LvmChangeValidator.requireCopyable(context, volume);
     var pool = context.volume(volume.poolUuid());
@@ -87,10 +87,10 @@ public record ThinDeltaReader(
 
   /// Visits the mappings of a thin volume that overlap a range.
   ///
-  /// @throws StorageSystemException if the volume cannot be replicated or `thin_dump` fails
+  /// @throws StorageException if the volume cannot be replicated or `thin_dump` fails
   public void mappings(
       LvmPlanContext context, String uuid, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
+      throws StorageException {
     var volume = context.volume(uuid);
     LvmChangeValidator.requireCopyable(context, volume);
     dump(
@@ -104,7 +104,7 @@ public record ThinDeltaReader(
   }
 
   private void dump(LvmPlanContext context, LogicalVolumeRow volume, ThinDumpParser parser)
-      throws StorageSystemException {
+      throws StorageException {
     metadataSnapshots.withSnapshot(
         context.host(),
         context.volume(volume.poolUuid()),
@@ -147,7 +147,7 @@ public record ThinDeltaReader(
       long first,
       long second,
       ThinDeltaParser parser)
-      throws StorageSystemException {
+      throws StorageException {
     mappingDevices.throughMapping(
         context.id(),
         "/dev/mapper/" + pool.deviceName() + "_tmeta",
@@ -165,7 +165,7 @@ public record ThinDeltaReader(
                     .withSink(parser)));
     var after = new DmStatusReader(host).read(context.host().report()).get(pool.uuid());
     if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
-      throw new StorageSystemException.StalePlan(
+      throw new StorageException.StalePlan(
           "%s changed while its metadata was being read; copy again".formatted(pool.fullName()));
     }
   }

@@ -3,9 +3,9 @@ package io.lumeo.lvm.execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.testing.SeededTest;
 import java.nio.file.Path;
@@ -70,58 +70,54 @@ class BackupNameAndErrorTest {
   void classifiesLvmErrors() {
     check(
         "  Insufficient free space: 30 extents needed, but only 9 available",
-        StorageSystemException.OutOfSpace.class,
+        StorageException.OutOfSpace.class,
         "84 MiB");
     check(
         "  Cannot create new thin volume, free space in thin pool vg/p reached threshold.",
-        StorageSystemException.OutOfSpace.class,
+        StorageException.OutOfSpace.class,
         "extend the thin pool");
-    check(
-        "  Volume group \"x\" not found", StorageSystemException.NotFound.class, "rescan the host");
+    check("  Volume group \"x\" not found", StorageException.NotFound.class, "rescan the host");
     check(
         "  Snapshot origin volumes can be resized only while inactive: try lvchange -an.",
-        StorageSystemException.Refused.class,
+        StorageException.Refused.class,
         "remove its snapshots");
     check(
-        "  Unable to merge invalidated snapshot LV vg/s.",
-        StorageSystemException.Refused.class,
-        "lost");
+        "  Unable to merge invalidated snapshot LV vg/s.", StorageException.Refused.class, "lost");
     check(
         "  Logical volume vg/a contains a filesystem in use.",
-        StorageSystemException.Busy.class,
+        StorageException.Busy.class,
         "close");
     check(
         "Do you really want to? [y/n]: [n]\n  Aborted.",
-        StorageSystemException.CommandFailed.class,
+        StorageException.CommandFailed.class,
         "prompt was declined");
     check(
         "  Logical Volume \"a\" already exists in volume group \"vg\"",
-        StorageSystemException.CommandFailed.class,
+        StorageException.CommandFailed.class,
         "already exists");
     check(
         "  New size given (5 extents) not larger than existing size (9 extents)",
-        StorageSystemException.CommandFailed.class,
+        StorageException.CommandFailed.class,
         "not larger");
     check(
         "  device-mapper: suspend ioctl on  (254:5) failed: Device or resource busy\n  Aborting. Manual intervention required.",
-        StorageSystemException.Busy.class,
+        StorageException.Busy.class,
         "is already frozen");
     check(
         "No key available with this passphrase.",
-        StorageSystemException.CommandFailed.class,
+        StorageException.CommandFailed.class,
         RemedyAction.UNLOCK_VOLUME.of("GROUP/NAME", "FILE").command());
-    check("  Oops.", StorageSystemException.CommandFailed.class, "Oops");
+    check("  Oops.", StorageException.CommandFailed.class, "Oops");
     for (var said :
         List.of(
             "Insufficient free space: 30 extents needed, but only 9 available",
             "Volume group \"vg\" has insufficient free space (9 extents): 30 required.")) {
       var space = LvmErrorClassifier.failure(said, "x", "y", 4 << 20);
-      assertThat(((StorageSystemException.OutOfSpace) space).missingBytes()).isEqualTo(84L << 20);
+      assertThat(((StorageException.OutOfSpace) space).missingBytes()).isEqualTo(84L << 20);
     }
   }
 
-  private static void check(
-      String said, Class<? extends StorageSystemException> type, String message) {
+  private static void check(String said, Class<? extends StorageException> type, String message) {
     var failure = LvmErrorClassifier.failure(said, "extend vg/a", said.strip(), 4 << 20);
     assertThat(failure).isInstanceOf(type);
     assertThat(failure.getMessage()).contains("extend vg/a").doesNotContain("\n");

@@ -3,6 +3,7 @@ package io.lumeo.lvm.execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.ExampleHost;
@@ -10,7 +11,6 @@ import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.inventory.LvmStateReader;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.rig.LvmTools;
@@ -71,7 +71,7 @@ class LvmInventoryIT {
   }
 
   @Test
-  void probesOnlyRequestedVolumes() throws StorageSystemException {
+  void probesOnlyRequestedVolumes() throws StorageException {
     var reader = new LvmStateReader(guest.commands(), InstantSource.system());
     var all = reader.read(Set.of());
     assertThat(all.contents()).isEmpty();
@@ -113,7 +113,7 @@ class LvmInventoryIT {
   }
 
   @Test
-  void aGroupThatLacksADeviceIsNotChanged() throws StorageSystemException {
+  void aGroupThatLacksADeviceIsNotChanged() throws StorageException {
     // By its exit status alone all would be well.
     assertThat(guest.shell("lvs half").expectSuccess().stderr()).contains("missing PV");
     var system =
@@ -126,17 +126,17 @@ class LvmInventoryIT {
             new Random());
     var across = guest.shell("lvs --noheadings -o lv_uuid half/across").stdout().strip();
     assertThatThrownBy(() -> system.plan(new Change.Rename(across, "other")))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("is missing 1 of its devices");
   }
 
   @Test
-  void aDeviceThatIsNotLvmsIsProbed() throws StorageSystemException {
+  void aDeviceThatIsNotLvmsIsProbed() throws StorageException {
     var reader = new LvmStateReader(guest.commands(), InstantSource.system());
     assertThat(reader.probe("/dev/ubdf").type()).isEqualTo("LVM2_member");
     assertThat(reader.probe("/dev/ubde").type()).isEmpty();
     assertThatThrownBy(() -> reader.probe("/dev/none"))
-        .isInstanceOf(StorageSystemException.NotFound.class)
+        .isInstanceOf(StorageException.NotFound.class)
         .hasMessageContaining("/dev/none");
   }
 }

@@ -2,11 +2,11 @@ package io.lumeo.lvm.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -38,12 +38,12 @@ class CommandResultCacheTest {
               }),
           () -> now);
 
-  private String ask() throws StorageSystemException {
+  private String ask() throws StorageException {
     return answers.run(QUESTION).stdout();
   }
 
   @Test
-  void cachesAResultForFiveMinutes() throws StorageSystemException {
+  void cachesAResultForFiveMinutes() throws StorageException {
     assertThat(ask()).isEqualTo("answer 1");
     now = now.plusSeconds(299);
     assertThat(ask()).isEqualTo("answer 1");
@@ -54,7 +54,7 @@ class CommandResultCacheTest {
   }
 
   @Test
-  void discardsAResultStartedBeforeInvalidation() throws StorageSystemException {
+  void discardsAResultStartedBeforeInvalidation() throws StorageException {
     meanwhile = answers::invalidate;
     assertThat(ask()).isEqualTo("answer 1");
     meanwhile = () -> {};
@@ -62,7 +62,7 @@ class CommandResultCacheTest {
   }
 
   @Test
-  void doesNotCacheFailures() throws StorageSystemException {
+  void doesNotCacheFailures() throws StorageException {
     exit = 5;
     assertThat(ask()).isEqualTo("answer 1");
     exit = 0;

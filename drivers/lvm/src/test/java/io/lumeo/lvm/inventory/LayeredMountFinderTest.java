@@ -2,10 +2,10 @@ package io.lumeo.lvm.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReportRow;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ class LayeredMountFinderTest {
     assertThat(frozen()).isEmpty();
   }
 
-  private List<String> frozen() throws StorageSystemException {
+  private List<String> frozen() throws StorageException {
     var host =
         ScriptedCommandRunner.answering(command ->
             ScriptedCommandRunner.success(output(command.arguments()).replace('\'', '"')));

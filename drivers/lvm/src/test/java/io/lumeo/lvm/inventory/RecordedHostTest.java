@@ -3,10 +3,10 @@ package io.lumeo.lvm.inventory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.report.LogicalVolumeAttributes;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.SeededTest;
@@ -27,7 +27,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void itIsWhatItWas(String recording) throws StorageSystemException {
+  void itIsWhatItWas(String recording) throws StorageException {
     var host = CommandTranscript.ofLvmHost(recording).replay();
     var state = read(CommandTranscript.ofLvmHost(recording));
     ExampleHost.check(state);
@@ -37,7 +37,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageSystemException {
+  void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageException {
     assertThat(
             LogicalVolumeAttributes.mismatches(
                 read(CommandTranscript.ofLvmHost(recording)).report()))
@@ -46,7 +46,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void aMessageBeforeTheReportIsAWarning(String recording) throws StorageSystemException {
+  void aMessageBeforeTheReportIsAWarning(String recording) throws StorageException {
     var transcript = CommandTranscript.ofLvmHost(recording);
     var state =
         read(
@@ -58,7 +58,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void missingKernelStatusIsAWarning(String recording) throws StorageSystemException {
+  void missingKernelStatusIsAWarning(String recording) throws StorageException {
     var state =
         read(
             CommandTranscript.ofLvmHost(recording)
@@ -79,7 +79,7 @@ class RecordedHostTest {
             .with("lvm version", old -> says("hello", old))
             .replay();
     assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).version())
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContaining("version");
   }
 
@@ -95,7 +95,7 @@ class RecordedHostTest {
         ScriptedCommandRunner.answering(
             _ -> new CommandResult(exit, report, "  " + complaint + "\n", Duration.ZERO, false));
     assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).report())
-        .isInstanceOf(StorageSystemException.Denied.class)
+        .isInstanceOf(StorageException.Denied.class)
         .hasMessageContaining("requires root privileges");
   }
 
@@ -124,7 +124,7 @@ class RecordedHostTest {
                 _ -> ScriptedCommandRunner.success("{\"report\": oops")),
             InstantSource.fixed(NOW));
     assertThatThrownBy(reader::report)
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContaining("scripted");
     var failing =
         new LvmStateReader(
@@ -148,7 +148,7 @@ class RecordedHostTest {
         var state = new LvmStateReader(host, InstantSource.fixed(NOW)).read();
         LvmInventoryMapper.of("host", state);
         new LvmStateReader(host, InstantSource.system()).usage(state);
-      } catch (StorageSystemException expected) {
+      } catch (StorageException expected) {
         assertThat(host.injectedFaults()).as(expected.getMessage()).isNotEmpty();
       } finally {
         assertThat(Thread.interrupted())
@@ -162,7 +162,7 @@ class RecordedHostTest {
     return new CommandResult(old.exitCode(), stdout, old.stderr(), old.duration(), false);
   }
 
-  private static LvmHostState read(CommandTranscript transcript) throws StorageSystemException {
+  private static LvmHostState read(CommandTranscript transcript) throws StorageException {
     return new LvmStateReader(transcript.replay(), InstantSource.fixed(NOW)).readInDetail();
   }
 }

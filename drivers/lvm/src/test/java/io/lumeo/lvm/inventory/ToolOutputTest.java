@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
@@ -19,7 +20,6 @@ import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.LvmVersion;
 import io.lumeo.lvm.report.VolumeGroupRow;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,13 +37,13 @@ import org.junit.jupiter.api.Test;
 class ToolOutputTest {
 
   @Test
-  void acceptsNoMountsButRejectsInvalidJson() throws StorageSystemException {
+  void acceptsNoMountsButRejectsInvalidJson() throws StorageException {
     assertThat(MountTableReader.read(host(_ -> failure(1, ""))).of("8:1", List.of())).isEmpty();
     assertThatThrownBy(() -> MountTableReader.read(host(_ -> success("mounted?"))))
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContaining("findmnt");
     assertThatThrownBy(() -> MountTableReader.read(host(_ -> failure(2, "bad"))))
-        .isInstanceOf(StorageSystemException.CommandFailed.class);
+        .isInstanceOf(StorageException.CommandFailed.class);
   }
 
   @Test
@@ -75,7 +75,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void rerunsBlkidAfterItStops() throws StorageSystemException {
+  void rerunsBlkidAfterItStops() throws StorageException {
     var types = Map.of("/dev/a", "ext4", "/dev/c", "xfs", "/dev/e", "swap");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/d", "/dev/two", "/dev/bad", "/dev/e");
     var warnings = new ArrayList<String>();
@@ -89,7 +89,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void probesZfsOnlyAsAFallback() throws StorageSystemException {
+  void probesZfsOnlyAsAFallback() throws StorageException {
     var types = Map.of("/dev/a", "ext4", "/dev/b", "zfs_member", "/dev/c", "xfs");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/two", "/dev/empty", "/dev/bad");
     var asked = new ArrayList<HostCommand>();
@@ -153,7 +153,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void readsFileSystemSizes() throws StorageSystemException {
+  void readsFileSystemSizes() throws StorageException {
     assertThat(
             span(
                 host(_ -> success("Block count:              5120\nBlock size:   4096\n")),
@@ -177,13 +177,13 @@ class ToolOutputTest {
   }
 
   private static Optional<Long> span(HostCommandRunner host, String type, String place)
-      throws StorageSystemException {
+      throws StorageException {
     var question = new SizeQuery(type, place, place.startsWith("/mnt"));
     return Optional.ofNullable(FileSystemSizeReader.read(host, List.of(question)).get(question));
   }
 
   @Test
-  void batchesSizeQueries() throws StorageSystemException {
+  void batchesSizeQueries() throws StorageException {
     var a = new SizeQuery("ext4", "/dev/a", false);
     var b = new SizeQuery("ext3", "/dev/b", false);
     var mounted = new SizeQuery("xfs", "/mnt/c", true);
@@ -205,7 +205,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void retriesMissingResultsIndividually() throws StorageSystemException {
+  void retriesMissingResultsIndividually() throws StorageException {
     var a = new SizeQuery("ext4", "/dev/a", false);
     var b = new SizeQuery("ext4", "/dev/b", false);
     var halfAnAnswer =
@@ -227,7 +227,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void labelImitatingAnotherDeviceIsNotTrusted() throws StorageSystemException {
+  void labelImitatingAnotherDeviceIsNotTrusted() throws StorageException {
     var a = new SizeQuery("ext4", "/dev/a", false);
     var b = new SizeQuery("ext4", "/dev/b", false);
     var forged = "/dev/a\nFilesystem volume name:   x\n" + dump("/dev/b", 1) + dump("", 10);
@@ -247,7 +247,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void settingsAreLvmsOwnAndProfilesOverrideThem() throws StorageSystemException {
+  void settingsAreLvmsOwnAndProfilesOverrideThem() throws StorageException {
     var asked = new ArrayList<String>();
     var time = new AtomicReference<>(Instant.EPOCH);
     var answers = new CommandResultCache(host(command -> settings(command, asked)), time::get);
@@ -277,7 +277,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void aMonitoredPoolImpliesDmeventdRuns() throws StorageSystemException {
+  void aMonitoredPoolImpliesDmeventdRuns() throws StorageException {
     var asked = new ArrayList<String>();
     var answers = new CommandResultCache(host(command -> settings(command, asked)), Instant::now);
     var watched = new LvmSegmentRow(new LvmReportRow(Map.of("seg_monitor", "monitored")));
@@ -294,7 +294,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void skipsSettingsWithoutThinPools() throws StorageSystemException {
+  void skipsSettingsWithoutThinPools() throws StorageException {
     var asked = new ArrayList<String>();
     var answers = new CommandResultCache(host(command -> settings(command, asked)), Instant::now);
     var settings =
@@ -358,25 +358,25 @@ class ToolOutputTest {
   @Test
   void mapsCommandErrorsToStorageExceptions() {
     assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(HostCommand.of("lvs")))
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessage("lvs on scripted exited with status 5: last");
     assertThatThrownBy(
             () -> throwing(new HostCommandException.TimedOut("late")).run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageSystemException.TimedOut.class);
+        .isInstanceOf(StorageException.TimedOut.class);
     assertThatThrownBy(
             () -> throwing(new HostCommandException.Stuck("stuck")).run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageSystemException.TimedOut.class)
+        .isInstanceOf(StorageException.TimedOut.class)
         .hasMessage("stuck");
     assertThatThrownBy(
             () -> throwing(new HostCommandException.Unreachable("away")).run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageSystemException.Unreachable.class);
+        .isInstanceOf(StorageException.Unavailable.class);
     assertThatThrownBy(() ->
             host(
                     _ -> {
                       throw new InterruptedException();
                     })
                 .run(HostCommand.of("lvs")))
-        .isInstanceOf(StorageSystemException.Cancelled.class);
+        .isInstanceOf(StorageException.Cancelled.class);
     assertThat(Thread.interrupted()).as("the interruption is kept").isTrue();
   }
 

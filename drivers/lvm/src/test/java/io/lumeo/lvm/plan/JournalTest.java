@@ -2,7 +2,7 @@ package io.lumeo.lvm.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -41,7 +41,7 @@ class JournalTest {
   }
 
   @Test
-  void entriesRoundTrip() throws StorageSystemException {
+  void entriesRoundTrip() throws StorageException {
     var journal = new PlanJournal<>(directory, LvmPlanStep.class);
     var written = new ArrayList<PlanJournalEntry<LvmPlanStep>>();
     for (int i = 0; i < 3; i++) {

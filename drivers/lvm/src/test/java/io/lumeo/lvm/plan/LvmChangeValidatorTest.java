@@ -3,6 +3,12 @@ package io.lumeo.lvm.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.SimulatedHost;
@@ -13,12 +19,6 @@ import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LvmReportParser;
 import io.lumeo.lvm.report.UnreadableReportException;
 import io.lumeo.storage.Pool.AutoExtendRule;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -56,14 +56,14 @@ class LvmChangeValidatorTest {
   private record RejectionCase(
       String name,
       Function<SimulatedHost, Change> asksFor,
-      Class<? extends StorageSystemException> failure,
+      Class<? extends StorageException> failure,
       String sentence) {}
 
   private final List<RejectionCase> guards = new ArrayList<>();
 
   private void guard(
       String name,
-      Class<? extends StorageSystemException> failure,
+      Class<? extends StorageException> failure,
       String sentence,
       Function<SimulatedHost, Change> asksFor) {
     guards.add(new RejectionCase(name, asksFor, failure, sentence));
@@ -156,7 +156,7 @@ class LvmChangeValidatorTest {
     assertThat(host.shape()).isEqualTo(before);
   }
 
-  private static Plan plan(SimulatedHost host, Change change) throws StorageSystemException {
+  private static Plan plan(SimulatedHost host, Change change) throws StorageException {
     return new LvmStorageSystem(
             "host",
             host,

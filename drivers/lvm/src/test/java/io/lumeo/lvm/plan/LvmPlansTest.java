@@ -3,6 +3,7 @@ package io.lumeo.lvm.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.CommandInterceptor;
@@ -16,7 +17,6 @@ import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.RaidLayout;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -79,7 +79,7 @@ class LvmPlansTest {
         .toList();
   }
 
-  private PlanOutcome apply(Change change) throws StorageSystemException {
+  private PlanOutcome apply(Change change) throws StorageException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
@@ -94,7 +94,7 @@ class LvmPlansTest {
 
   /// Most cost a host as much as the report of all that it has.
   @Test
-  void aChangeRunsNoCommandThatItDoesNotNeed() throws StorageSystemException {
+  void aChangeRunsNoCommandThatItDoesNotNeed() throws StorageException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     apply(new Change.CreateSnapshot(home.uuid, "night", null, false, true, NONE));
@@ -116,7 +116,7 @@ class LvmPlansTest {
 
   /// LVM alone knows where the images of a RAID end.
   @Test
-  void aContiguousRaidGrows() throws StorageSystemException {
+  void aContiguousRaidGrows() throws StorageException {
     var data = host.thick("data", 10);
     data.kind = "raid1";
     data.contiguous = true;
@@ -126,7 +126,7 @@ class LvmPlansTest {
   }
 
   /// Takes a snapshot as the CLI and the agent do: scan, plan from the scan, apply.
-  private List<String> programsOf(Change change) throws StorageSystemException {
+  private List<String> programsOf(Change change) throws StorageException {
     host.programs.clear();
     system.basicInventory();
     system.apply(system.planFromCachedState(change), ProgressMonitor.none());
@@ -134,7 +134,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void snapshotTakesFiveCommandsWithoutPools() throws StorageSystemException {
+  void snapshotTakesFiveCommandsWithoutPools() throws StorageException {
     var data = host.thick("data", 50);
     programsOf(snapshot(data, "first"));
     assertThat(programsOf(snapshot(data, "second")))
@@ -153,7 +153,7 @@ class LvmPlansTest {
 
   /// The next plan reuses the final state of the previous one.
   @Test
-  void theNextSnapshotIsPlannedWithoutACommand() throws StorageSystemException {
+  void theNextSnapshotIsPlannedWithoutACommand() throws StorageException {
     var data = host.thick("data", 50);
     programsOf(snapshot(data, "first"));
     host.programs.clear();
@@ -163,18 +163,18 @@ class LvmPlansTest {
   }
 
   @Test
-  void aCachedPlanIsRejectedAfterAConcurrentChange() throws StorageSystemException {
+  void aCachedPlanIsRejectedAfterAConcurrentChange() throws StorageException {
     var data = host.thick("data", 50);
     system.basicInventory();
     host.sequence++;
     var plan = system.planFromCachedState(snapshot(data, "night"));
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.StalePlan.class);
+        .isInstanceOf(StorageException.StalePlan.class);
     assertThat(host.find("night")).isEmpty();
   }
 
   @Test
-  void aRejectionIsConfirmedAgainstFreshState() throws StorageSystemException {
+  void aRejectionIsConfirmedAgainstFreshState() throws StorageException {
     var data = host.thick("data", 50);
     var night = host.thick("night", 1);
     system.basicInventory();
@@ -185,7 +185,7 @@ class LvmPlansTest {
 
   /// A user extends a volume with `lvextend`, then has Lumeo grow its file system.
   @Test
-  void anEmptyPlanIsConfirmedAgainstFreshState() throws StorageSystemException {
+  void anEmptyPlanIsConfirmedAgainstFreshState() throws StorageException {
     var data = host.thick("data", 50).with("ext4", "/mnt/data");
     system.basicInventory();
     data.extents = 60;
@@ -196,7 +196,7 @@ class LvmPlansTest {
 
   /// A backup needs no rescan; the file system is probed before and after it is grown.
   @Test
-  void anExtensionRunsOnlyNecessaryProbes() throws StorageSystemException {
+  void anExtensionRunsOnlyNecessaryProbes() throws StorageException {
     var data = host.thick("data", 50).with("ext4", "/mnt/data");
     programsOf(new Change.Rename(host.thick("other", 1).uuid, "another"));
     assertThat(
@@ -221,7 +221,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void everyChangeOfMetadataIsPrecededByABackupOfThem() throws StorageSystemException {
+  void everyChangeOfMetadataIsPrecededByABackupOfThem() throws StorageException {
     var data = host.thick("data", 50);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     assertThat(plan.steps().get(0).arguments())
@@ -242,7 +242,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aClassicSnapshotIsSizedInExtentsWithItsTables() throws StorageSystemException {
+  void aClassicSnapshotIsSizedInExtentsWithItsTables() throws StorageException {
     var data = host.thick("data", 50).with("ext4", "/srv");
     var change =
         new Change.CreateSnapshot(
@@ -259,7 +259,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aStoreIsNeverLargerThanItsOriginCanFill() throws StorageSystemException {
+  void aStoreIsNeverLargerThanItsOriginCanFill() throws StorageException {
     var data = host.thick("data", 50);
     for (var size :
         List.<StoreSize>of(new StoreSize.OfOrigin(100), new StoreSize.Bytes(9000 * MIB))) {
@@ -279,7 +279,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void thinSnapshotHasNoSizeAndExplicitActivationSkip() throws StorageSystemException {
+  void thinSnapshotHasNoSizeAndExplicitActivationSkip() throws StorageException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var inactive = system.plan(new Change.CreateSnapshot(home.uuid, "s", null, false, true, NONE));
@@ -294,7 +294,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aVolumeGrowsInTwoStepsAndTheFileSystemByItsPlace() throws StorageSystemException {
+  void aVolumeGrowsInTwoStepsAndTheFileSystemByItsPlace() throws StorageException {
     var ext = host.thick("ext", 10).with("ext4", "/srv");
     var xfs = host.thick("xfs", 10).with("xfs", "/var/log");
     var idle = host.thick("idle", 10).with("ext4", "");
@@ -314,7 +314,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aVolumeThatIsLargerThanItsFileSystemIsAStateToBeFinished() throws StorageSystemException {
+  void aVolumeThatIsLargerThanItsFileSystemIsAStateToBeFinished() throws StorageException {
     var ext = host.thick("ext", 10).with("ext4", "/srv");
     ext.extents = 30;
     assertThat(commands(system.plan(new Change.GrowFileSystem(ext.uuid))))
@@ -326,7 +326,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void onlyVolumeIsExtendedOnRequest() throws StorageSystemException {
+  void onlyVolumeIsExtendedOnRequest() throws StorageException {
     var luks = host.thick("luks", 10).with("crypto_LUKS", "");
     var plan = system.plan(new Change.ExtendVolume(luks.uuid, 80 * MIB, FileSystemResize.LEAVE));
     assertThat(commands(plan)).containsExactly("lvextend -l 20 vg/luks");
@@ -334,7 +334,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aFileSystemGrowsIfOneIsSeen() throws StorageSystemException {
+  void aFileSystemGrowsIfOneIsSeen() throws StorageException {
     var ext = host.thick("ext", 10).with("ext4", "/srv");
     var raw = host.thick("raw", 10);
     var mode = FileSystemResize.GROW_IF_DETECTED;
@@ -345,14 +345,14 @@ class LvmPlansTest {
   }
 
   @Test
-  void aVolumeIsDeletedImmediately() throws StorageSystemException {
+  void aVolumeIsDeletedImmediately() throws StorageException {
     var change = new Change.Delete(host.thick("a", 10).tagged(VolumeTags.MANAGED).uuid);
     assertThat(commands(system.plan(change))).containsExactly("lvremove -y vg/a");
     assertThat(apply(change).result()).isEqualTo(Result.DONE);
   }
 
   @Test
-  void stripesAndCopiesAreCounted() throws StorageSystemException {
+  void stripesAndCopiesAreCounted() throws StorageException {
     assertThat(LvmExtentRequirement.of(laidOut("striped", 3), 10))
         .isEqualTo(new LvmExtentRequirement(12, 12, 3));
     assertThat(LvmExtentRequirement.of(laidOut("raid1", 2), 10))
@@ -369,7 +369,7 @@ class LvmPlansTest {
         .isEqualTo(new LvmExtentRequirement(12, 20, 5));
     assertThat(LvmExtentRequirement.layout(laidOut("raid6", 5))).isEqualTo(new RaidLayout(3, 2));
     assertThatThrownBy(() -> LvmExtentRequirement.of(laidOut("cache", 1), 10))
-        .isInstanceOf(StorageSystemException.Unsupported.class);
+        .isInstanceOf(StorageException.Unsupported.class);
   }
 
   private static LogicalVolumeRow laidOut(String type, int stripes) {
@@ -381,7 +381,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aPoolIsCreatedDirectlyOrOnSeparateDevices() throws StorageSystemException {
+  void aPoolIsCreatedDirectlyOrOnSeparateDevices() throws StorageException {
     var whole = system.plan(pool(List.of("/dev/sda"), List.of()));
     assertThat(commands(whole))
         .containsExactly(
@@ -406,7 +406,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void largePoolsGetLargerChunksAsLvmChoosesThem() throws StorageSystemException {
+  void largePoolsGetLargerChunksAsLvmChoosesThem() throws StorageException {
     host.devices.put("/dev/big", 3L << 20);
     var plan =
         system.plan(
@@ -425,7 +425,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void poolsGrowTheirDataAndTheirMetadata() throws StorageSystemException {
+  void poolsGrowTheirDataAndTheirMetadata() throws StorageException {
     var pool = host.pool("pool", 200);
     assertThat(commands(system.plan(new Change.ExtendPoolData(pool.uuid, 1000 * MIB))))
         .containsExactly("lvextend -l 250 vg/pool");
@@ -440,7 +440,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void predictsImpliedMetadataGrowth() throws StorageSystemException {
+  void predictsImpliedMetadataGrowth() throws StorageException {
     host.devices.put("/dev/big", 10_000L);
     var pool = host.pool("pool", 200);
     pool.metadataExtents = 1;
@@ -451,7 +451,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aPoolExtendsItselfByAProfileOrNever() throws StorageSystemException {
+  void aPoolExtendsItselfByAProfileOrNever() throws StorageException {
     var pool = host.pool("pool", 200);
     var on =
         system.plan(
@@ -473,7 +473,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aPoolIsRepairedOnceAndKeepsItsOldMetadata() throws StorageSystemException {
+  void aPoolIsRepairedOnceAndKeepsItsOldMetadata() throws StorageException {
     var pool = host.pool("pool", 200);
     pool.active = false;
     host.add("lvol0_pmspare", "spare", 4).hidden = true;
@@ -493,11 +493,11 @@ class LvmPlansTest {
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.named("pool_meta0").tags).contains(VolumeTags.REPAIRED);
     assertThatThrownBy(() -> system.plan(new Change.RepairPoolMetadata(pool.uuid)))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
   }
 
   @Test
-  void aThinRollbackReplacesTheVolumeAndKeepsItsIdentity() throws StorageSystemException {
+  void aThinRollbackReplacesTheVolumeAndKeepsItsIdentity() throws StorageException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var snap = host.thin("snap", "pool", 100).tagged(VolumeTags.MANAGED, "lumeo.policy=p");
@@ -526,7 +526,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aMergeIntoAnOpenOriginIsDelayedAndCanBeCompleted() throws StorageSystemException {
+  void aMergeIntoAnOpenOriginIsDelayedAndCanBeCompleted() throws StorageException {
     var data = host.thick("data", 50).with("ext4", "/srv");
     var snap = host.classic("snap", "data", 11);
     var plan = system.plan(new Change.RollBack(data.uuid, snap.uuid, false, "before"));
@@ -538,7 +538,7 @@ class LvmPlansTest {
             "the merge into vg/data waits until vg/data is not in use: unmount it, then run:"
                 + " activate-volume vg/data");
     assertThatThrownBy(() -> apply(new Change.Activate(data.uuid, true)))
-        .isInstanceOf(StorageSystemException.Busy.class);
+        .isInstanceOf(StorageException.Busy.class);
     data.mount = "";
     data.open = false;
     var completion = system.plan(new Change.Activate(data.uuid, true));
@@ -549,7 +549,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aSnapshotThatWasMadeWritableInTheTrashIsNotPurged() throws StorageSystemException {
+  void aSnapshotThatWasMadeWritableInTheTrashIsNotPurged() throws StorageException {
     host.pool("pool", 200);
     var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
     old.readOnly = true;
@@ -564,7 +564,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void theTrashRestoresAndExpiresVolumes() throws StorageSystemException {
+  void theTrashRestoresAndExpiresVolumes() throws StorageException {
     host.pool("pool", 200);
     var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED, "a=b");
     var plan = system.plan(new Change.Trash(old.uuid, Duration.ofHours(1)));
@@ -595,7 +595,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aPurgeRechecksNameAndTags() throws StorageSystemException {
+  void aPurgeRechecksNameAndTags() throws StorageException {
     var old = host.thick("lumeo-trash-x", 10);
     old.tagged(VolumeTags.MANAGED, VolumeTags.trash("x"), VolumeTags.trashUntil(NOW));
     var plan = system.plan(new Change.Purge(old.uuid));
@@ -611,28 +611,28 @@ class LvmPlansTest {
             InstantSource.fixed(NOW),
             new Random(1));
     assertThatThrownBy(() -> other.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("precondition no longer holds");
     assertThat(host.volumes).containsKey(old.uuid);
     assertThat(other.unfinishedPlans()).isEmpty();
   }
 
   @Test
-  void aLateHoldPreventsRemoval() throws StorageSystemException {
+  void aLateHoldPreventsRemoval() throws StorageException {
     var old = host.thick("lumeo-trash-x", 10);
     old.tagged(VolumeTags.MANAGED, VolumeTags.trash("x"), VolumeTags.trashUntil(NOW));
     var plan = system.plan(new Change.Purge(old.uuid));
     host.files.clear();
     var racing = new CommandInterceptor(host, "vgcfgbackup", () -> old.tags.add("lumeo.hold=ann"));
     assertThatThrownBy(() -> another(racing).apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("and no others");
     assertThat(host.volumes).containsKey(old.uuid);
   }
 
   /// An agent's probe opens each volume briefly.
   @Test
-  void waitsForABrieflyOpenVolume() throws StorageSystemException {
+  void waitsForABrieflyOpenVolume() throws StorageException {
     var old = host.thick("old", 10).tagged(VolumeTags.MANAGED);
     var plan = system.plan(new Change.Trash(old.uuid, Duration.ofHours(1)));
     var looks = new AtomicInteger();
@@ -658,7 +658,7 @@ class LvmPlansTest {
 
   /// A thin volume is created between LVM's report and the kernel query.
   @Test
-  void retriesAnInconsistentScan() throws StorageSystemException {
+  void retriesAnInconsistentScan() throws StorageException {
     var pool = host.pool("p", 100);
     var status = "vg-p-tpool: 0 819200 thin-pool %d 112/1024 0/6400 - rw discard_passdown - 256\n";
     host.statuses = status.formatted(2);
@@ -668,7 +668,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void volumeGroupWithoutThinPoolsIsRestoredFromBackup() throws StorageSystemException {
+  void volumeGroupWithoutThinPoolsIsRestoredFromBackup() throws StorageException {
     var data = host.thick("data", 10);
     data.active = false;
     var text = host.backupText();
@@ -680,7 +680,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void tagsNamesAndDiscardsAreChangedOnlyWhereTheyDiffer() throws StorageSystemException {
+  void tagsNamesAndDiscardsAreChangedOnlyWhereTheyDiffer() throws StorageException {
     var pool = host.pool("pool", 100);
     var data = host.thick("data", 10).tagged("old", "both");
     var tags =
@@ -706,7 +706,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aDeviceIsAddedByTheNameThatLvmHasForIt() throws StorageSystemException {
+  void aDeviceIsAddedByTheNameThatLvmHasForIt() throws StorageException {
     host.withBlankDevice("/dev/sdq").links.put("/dev/disk/by-id/spare", "/dev/sdq");
     var add = new Change.AddDevices(SimulatedHost.GROUP_UUID, List.of("/dev/disk/by-id/spare"));
     assertThat(commands(system.plan(add))).containsExactly("vgextend vg /dev/sdq");
@@ -715,12 +715,12 @@ class LvmPlansTest {
   }
 
   @Test
-  void rejectsAStalePlan() throws StorageSystemException {
+  void rejectsAStalePlan() throws StorageException {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     host.sequence++;
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.StalePlan.class)
+        .isInstanceOf(StorageException.StalePlan.class)
         .hasMessageContaining("sequence 8");
     host.sequence--;
     var forged =
@@ -735,7 +735,7 @@ class LvmPlansTest {
             List.of(),
             List.of());
     assertThatThrownBy(() -> system.apply(forged, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.StalePlan.class);
+        .isInstanceOf(StorageException.StalePlan.class);
     assertThat(host.programs).doesNotContain("rm");
     var elsewhere =
         new Plan(
@@ -749,23 +749,23 @@ class LvmPlansTest {
             List.of(),
             List.of());
     assertThatThrownBy(() -> system.apply(elsewhere, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.NotFound.class);
+        .isInstanceOf(StorageException.NotFound.class);
   }
 
   @Test
-  void aCancelledPlanStopsAndRollsBack() throws StorageSystemException {
+  void aCancelledPlanStopsAndRollsBack() throws StorageException {
     host.pool("pool", 200);
     var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
     var plan = system.plan(new Change.Trash(old.uuid, Duration.ofHours(1)));
     assertThatThrownBy(() -> system.apply(plan, new CancellingProgress("rename")))
-        .isInstanceOf(StorageSystemException.Cancelled.class);
+        .isInstanceOf(StorageException.Cancelled.class);
     assertThat(old.tags).containsExactly(VolumeTags.MANAGED);
     assertThat(system.unfinishedPlans()).isEmpty();
 
     var data = host.thick("data", 10).with("ext4", "/srv");
     var growth = system.plan(extend(data, 80));
     assertThatThrownBy(() -> system.apply(growth, new CancellingProgress("grow the file system")))
-        .isInstanceOf(StorageSystemException.Cancelled.class)
+        .isInstanceOf(StorageException.Cancelled.class)
         .hasMessageContaining("cannot be rolled back");
     assertThat(system.unfinishedPlans()).hasSize(1);
     assertThat(system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none()).result())
@@ -774,7 +774,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aReversiblePartialPlanIsRolledBack() throws StorageSystemException {
+  void aReversiblePartialPlanIsRolledBack() throws StorageException {
     host.pool("pool", 200);
     var old = host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
     breakBefore("old, lumeo-trash-", new Change.Trash(old.uuid, Duration.ofHours(1)));
@@ -791,7 +791,7 @@ class LvmPlansTest {
   /// The user has kept writing since, and a merge would lose those writes.
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aRollbackInterruptedBeforeCommitIsUndone(boolean inUse) throws StorageSystemException {
+  void aRollbackInterruptedBeforeCommitIsUndone(boolean inUse) throws StorageException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
@@ -810,7 +810,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aSecondRollbackIsRefusedUntilTheInterruptedOneIsUndone() throws StorageSystemException {
+  void aSecondRollbackIsRefusedUntilTheInterruptedOneIsUndone() throws StorageException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
@@ -826,8 +826,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void theSafetySnapshotSurvivesIfACrashedRollbackIsCompletedByHand()
-      throws StorageSystemException {
+  void theSafetySnapshotSurvivesIfACrashedRollbackIsCompletedByHand() throws StorageException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
@@ -843,22 +842,22 @@ class LvmPlansTest {
   }
 
   @Test
-  void anIrreversiblePartialPlanCanOnlyBeFinished() throws StorageSystemException {
+  void anIrreversiblePartialPlanCanOnlyBeFinished() throws StorageException {
     var data = host.thick("data", 10).with("ext4", "/srv");
     breakBefore("resize2fs", extend(data, 80));
     var half = system.unfinishedPlans().getFirst();
 
     assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("'extend vg/data to 80 MiB' is irreversible; finish the plan");
     assertThat(system.resume(half, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("nothing to roll back");
   }
 
   /// Lets the process die right before that command of the change's plan.
-  private void breakBefore(String word, Change change) throws StorageSystemException {
+  private void breakBefore(String word, Change change) throws StorageException {
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains(word)) {
         throw new SimulatedHost.SimulatedCrash();
@@ -888,21 +887,21 @@ class LvmPlansTest {
   }
 
   @Test
-  void aHostWhoseKernelHangsGetsNoMoreChangesUntilItAnswers() throws StorageSystemException {
+  void aHostWhoseKernelHangsGetsNoMoreChangesUntilItAnswers() throws StorageException {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     host.inject(SimulatedHost.InjectedFault.HANGS_IN_THE_KERNEL, 4);
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.TimedOut.class);
+        .isInstanceOf(StorageException.TimedOut.class);
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Unreachable.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessageContaining("hung in the kernel");
     system.inventory();
     assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
   }
 
   @Test
-  void prunesExpiredBackups() throws StorageSystemException {
+  void prunesExpiredBackups() throws StorageException {
     for (int i = 0; i < 60; i++) {
       var id = PlanId.generate(NOW.minus(Duration.ofDays(40 + i)), new Random(i));
       host.files.put(

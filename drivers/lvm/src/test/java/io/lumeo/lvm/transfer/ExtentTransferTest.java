@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -13,10 +17,6 @@ import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -243,7 +243,7 @@ class ExtentTransferTest {
     return checksum.finish();
   }
 
-  private String begin(String name, String base) throws StorageSystemException {
+  private String begin(String name, String base) throws StorageException {
     var change =
         new Change.BeginCopy(
             pool.uuid, name, 8 << 20, base, "far-" + name, "far-home", NOW, new TreeSet<>());
@@ -253,11 +253,11 @@ class ExtentTransferTest {
         .orElseThrow();
   }
 
-  private void complete(String uuid) throws StorageSystemException {
+  private void complete(String uuid) throws StorageException {
     lvm.apply(lvm.plan(new Change.CompleteCopy(uuid)), ProgressMonitor.none());
   }
 
-  private Volume volume(String uuid) throws StorageSystemException {
+  private Volume volume(String uuid) throws StorageException {
     return lvm.basicInventory().volume(uuid).orElseThrow();
   }
 
@@ -270,7 +270,7 @@ class ExtentTransferTest {
   }
 
   @Test
-  void partsAreReadAsOneRunAndTheSnapshotIsAsInactiveAsBefore() throws StorageSystemException {
+  void partsAreReadAsOneRunAndTheSnapshotIsAsInactiveAsBefore() throws StorageException {
     var content = some(8 << 20, 1);
     mapper.contents.put("/dev/vg/monday", content);
     var parts = List.of(new VolumeRange(BLOCK, BLOCK), new VolumeRange(5 * BLOCK, 2 * BLOCK));
@@ -309,7 +309,7 @@ class ExtentTransferTest {
   }
 
   @Test
-  void aCopyIsWrittenCompletedAndTheBaseOfTheNext() throws StorageSystemException {
+  void aCopyIsWrittenCompletedAndTheBaseOfTheNext() throws StorageException {
     var first = begin("first", null);
     assertThat(VolumeTags.isIncompleteCopy(volume(first).tags())).isTrue();
     var bytes = some((int) (2 * BLOCK), 2);
@@ -343,7 +343,7 @@ class ExtentTransferTest {
   }
 
   @Test
-  void discardedRangesReadAsZeroesInAnyDiscardMode() throws StorageSystemException {
+  void discardedRangesReadAsZeroesInAnyDiscardMode() throws StorageException {
     var copy = begin("copy", null);
     var parts = List.of(new VolumeRange(BLOCK, 2 * BLOCK));
     for (boolean discards : List.of(true, false)) {
@@ -369,7 +369,7 @@ class ExtentTransferTest {
 
   /// A leftover device invisibly keeps the snapshot open.
   @Test
-  void releasesLeftoversOfAKilledProcess() throws StorageSystemException {
+  void releasesLeftoversOfAKilledProcess() throws StorageException {
     var left = lvm.open(monday.uuid, List.of(new VolumeRange(0, BLOCK)), false);
     assertThat(mapper.tables).hasSize(1);
     assertThat(system().unfinishedPlans(system().basicInventory())).isEmpty();
@@ -392,7 +392,7 @@ class ExtentTransferTest {
   }
 
   @Test
-  void readsChangesFromThinDelta() throws StorageSystemException {
+  void readsChangesFromThinDelta() throws StorageException {
     var tuesday = host.thin("tuesday", "pool", 2).of("home");
     mapper.delta =
         """
@@ -431,7 +431,7 @@ class ExtentTransferTest {
 
   /// A database's daily changes can be millions of runs.
   @Test
-  void coalescesAFragmentedDelta() throws StorageSystemException {
+  void coalescesAFragmentedDelta() throws StorageException {
     long runs = ThinDeltaParser.MAX_EXTENTS + 9L;
     var answer = new ThinDeltaParser(Long.MAX_VALUE);
     answer.write(UTF_8.encode("<superblock data_block_size=\"128\">"));

@@ -122,8 +122,8 @@ public final class MirrorTarget {
 
   /// Runs a query on another thread, and returns its result. Interrupts have no effect.
   ///
-  /// @throws StorageException.Failed if the target does not answer, or an abandoned call on its
-  ///   directory is still running, which could damage a new copy
+  /// @throws StorageException.Unavailable if the target does not answer, or an abandoned call on
+  ///   its directory is still running, which could damage a new copy
   /// @throws IOException if the query fails
   public <T> T query(Deadline deadline, TargetQuery<T> query) throws IOException {
     if (isUnresponsive || (!isRequired && abandonedCalls().findAny().isPresent())) {
@@ -282,7 +282,7 @@ public final class MirrorTarget {
   }
 
   private StorageException unresponsive() {
-    return new StorageException.Failed(
+    return new StorageException.Unavailable(
         "cannot move the pool to %s: it does not answer, so the pool stays where it was; check that disk or mount, and move the pool again"
             .formatted(directory));
   }

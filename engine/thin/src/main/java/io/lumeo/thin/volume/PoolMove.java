@@ -202,7 +202,7 @@ public final class PoolMove implements Closeable {
     boolean isInstalled = attempt("rename the new metadata", record::installMetadata);
     hooks.afterStep();
     if (!isRetired && !isInstalled && !record.isCommitted()) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "neither %s nor %s accepts writes; check both disks"
               .formatted(record.source(), record.target()));
     }

@@ -290,7 +290,7 @@ public final class VolumeRegistry implements Closeable {
 
   void requireOpen() throws StorageException {
     if (isClosed) {
-      throw new StorageException.Failed("the pool is closed; open it again");
+      throw new StorageException.Unavailable("the pool is closed; open it again");
     }
   }
 

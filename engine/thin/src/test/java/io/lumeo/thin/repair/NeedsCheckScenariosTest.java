@@ -46,12 +46,12 @@ class NeedsCheckScenariosTest {
         .isInstanceOf(StorageException.ReadOnly.class)
         .hasMessageContaining("needs a check");
     assertThatThrownBy(device::flush)
-        .isInstanceOf(StorageException.Failed.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessageContaining("rolled back to its last commit");
     assertThat(scenario.eventsOf(PoolEvent.ModeChanged.class))
         .extracting(PoolEvent.ModeChanged::to)
         .containsExactly(PoolMode.READ_ONLY);
-    assertThatThrownBy(pool::close).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(pool::close).isInstanceOf(StorageException.Unavailable.class);
   }
 
   /// Asserts that the pool reopens read-only until the flag is cleared.
@@ -135,7 +135,7 @@ class NeedsCheckScenariosTest {
 
     assertThat(device.sizeBytes()).isEqualTo(8 * BLOCK);
     assertHolds(device, 0, BLOCK, 7);
-    assertThatThrownBy(scenario.pool()::close).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(scenario.pool()::close).isInstanceOf(StorageException.Unavailable.class);
     scenario.checkConsistent();
   }
 
@@ -197,7 +197,7 @@ class NeedsCheckScenariosTest {
         scenario.pool().close();
       } else {
         broke = true;
-        assertThatThrownBy(scenario.pool()::close).isInstanceOf(StorageException.Failed.class);
+        assertThatThrownBy(scenario.pool()::close).isInstanceOf(StorageException.Unavailable.class);
         assertReadOnlyUntilCleared(scenario);
       }
     }
@@ -230,13 +230,13 @@ class NeedsCheckScenariosTest {
     assertThatThrownBy(lost::flush).isInstanceOf(DiskFailureException.class);
     for (var gone : new ThinDevice[] {lost, empty}) {
       assertThatThrownBy(() -> ThinPoolFixture.read(gone))
-          .isInstanceOf(StorageException.Failed.class)
+          .isInstanceOf(StorageException.Unavailable.class)
           .hasMessageContaining("was lost");
       assertThatThrownBy(() -> gone.write(0, bytes(6, BLOCK)))
-          .isInstanceOf(StorageException.Failed.class);
-      assertThatThrownBy(gone::flush).isInstanceOf(StorageException.Failed.class);
+          .isInstanceOf(StorageException.Unavailable.class);
+      assertThatThrownBy(gone::flush).isInstanceOf(StorageException.Unavailable.class);
       assertThatThrownBy(() -> gone.extents(0, 1, (_, _, _) -> true))
-          .isInstanceOf(StorageException.Failed.class);
+          .isInstanceOf(StorageException.Unavailable.class);
       gone.close();
     }
     assertThat(scenario.pool().devices()).hasSize(1);
@@ -376,7 +376,7 @@ class NeedsCheckScenariosTest {
           () -> scenario.device(0, 8)
         }) {
       assertThatThrownBy(refused::run)
-          .isInstanceOf(StorageException.Failed.class)
+          .isInstanceOf(StorageException.Unavailable.class)
           .hasMessageContaining("has failed");
     }
     device.close();
@@ -407,7 +407,7 @@ class NeedsCheckScenariosTest {
     disk.inject(DiskFault.NONE);
     try {
       scenario.pool().close();
-    } catch (StorageException.Failed e) {
+    } catch (StorageException.Unavailable e) {
       assertThat(failed).isTrue();
     }
     scenario.checkConsistent();

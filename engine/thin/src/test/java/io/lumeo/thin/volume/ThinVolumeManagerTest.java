@@ -877,8 +877,8 @@ class ThinVolumeManagerTest {
     volumes.close();
 
     assertThatThrownBy(() -> device.read(0, filled(1, 0)))
-        .isInstanceOf(StorageException.Failed.class);
-    assertThatThrownBy(() -> volume("w", MIB)).isInstanceOf(StorageException.Failed.class);
+        .isInstanceOf(StorageException.Unavailable.class);
+    assertThatThrownBy(() -> volume("w", MIB)).isInstanceOf(StorageException.Unavailable.class);
     volumes.close();
     volumes = ThinVolumeManager.open(files, null, clock);
     assertThat(names()).containsExactly("v");

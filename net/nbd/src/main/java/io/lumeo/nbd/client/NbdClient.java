@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 /// An NBD client that exposes a remote export as a block device.
 ///
 /// Thread-safe: concurrent requests share the connection, and the server replies in any order. Once
-/// the connection is lost, every call fails with [StorageException.Failed]; the client does not
-/// reconnect.
+/// the connection is lost, every call fails with [StorageException.Unavailable]; the client does
+/// not reconnect.
 ///
 /// Ranges above the server's limit are split. Missing server features are emulated: zeroes are
 /// written explicitly, discards do nothing, and all extents are reported as data. An interrupted
@@ -323,7 +323,7 @@ public final class NbdClient implements BlockDevice {
   public void close() throws IOException {
     var closed =
         recordFailure(
-            new StorageException.Failed("the connection to %s is closed".formatted(this)));
+            new StorageException.Unavailable("the connection to %s is closed".formatted(this)));
     // Do not wait for the lock: a sender may be blocked on a server that does not read.
     if (channel.socket().isOpen() && sendLock.tryLock()) {
       try {
@@ -474,9 +474,9 @@ public final class NbdClient implements BlockDevice {
   }
 
   private IOException failure(Exception cause) {
-    return cause instanceof StorageException.Failed failed
+    return cause instanceof StorageException.Unavailable failed
         ? failed
-        : new StorageException.Failed(
+        : new StorageException.Unavailable(
             "the connection to %s was lost: %s; reconnect".formatted(this, cause.getMessage()),
             cause);
   }

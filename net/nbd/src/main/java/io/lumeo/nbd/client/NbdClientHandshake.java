@@ -259,7 +259,7 @@ final class NbdClientHandshake {
     while (true) {
       var reply = readReply(option);
       if (reply.type == NbdProtocol.REP_ERR_SHUTDOWN) {
-        throw new StorageException.Failed("the NBD server is shutting down; try again later");
+        throw new StorageException.Unavailable("the NBD server is shutting down; try again later");
       }
       try {
         onReply.accept(reply);

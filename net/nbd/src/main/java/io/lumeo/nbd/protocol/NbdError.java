@@ -37,11 +37,15 @@ public enum NbdError {
       case StorageException.ReadOnly _, StorageException.Denied _ -> EPERM;
       case StorageException.InvalidArgument _ -> EINVAL;
       case StorageException.Unsupported _ -> ENOTSUP;
-      case StorageException.Busy _,
+      case StorageException.Refused _,
+          StorageException.Busy _,
           StorageException.NotFound _,
-          StorageException.AlreadyExists _,
-          StorageException.Damaged _,
-          StorageException.Failed _ ->
+          StorageException.CommandFailed _,
+          StorageException.Unavailable _,
+          StorageException.StalePlan _,
+          StorageException.TimedOut _,
+          StorageException.PartiallyApplied _,
+          StorageException.Cancelled _ ->
           EIO;
     };
   }
@@ -67,7 +71,7 @@ public enum NbdError {
       case EINVAL, EOVERFLOW -> new StorageException.InvalidArgument(message);
       case ENOSPC -> new StorageException.OutOfSpace(message);
       case ENOTSUP -> new StorageException.Unsupported(message);
-      case ESHUTDOWN -> new StorageException.Failed(message);
+      case ESHUTDOWN -> new StorageException.Unavailable(message);
       case EIO, ENOMEM -> new IOException(message);
     };
   }

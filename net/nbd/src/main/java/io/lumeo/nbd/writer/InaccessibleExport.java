@@ -65,7 +65,7 @@ public record InaccessibleExport(String name, String description, long sizeBytes
   public void close() {}
 
   private StorageException failure() {
-    return new StorageException.Failed(
+    return new StorageException.Unavailable(
         "'%s' was detached by force, taken over or rolled back, or has lost unflushed writes; stop this client, and see the volume's holders and the server's log"
             .formatted(name));
   }

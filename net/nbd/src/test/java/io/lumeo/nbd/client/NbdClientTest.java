@@ -180,7 +180,7 @@ class NbdClientTest {
     failsAs(new StorageException.ReadOnly("the pool is frozen"), StorageException.ReadOnly.class);
     failsAs(new StorageException.Unsupported("not here"), StorageException.Unsupported.class);
     failsAs(new StorageException.InvalidArgument("not so"), StorageException.InvalidArgument.class);
-    failsAs(new StorageException.Failed("the pool has failed"), IOException.class);
+    failsAs(new StorageException.Unavailable("the pool has failed"), IOException.class);
     failsAs(new StorageException.Damaged("a block is damaged"), IOException.class);
     failsAs(new StorageException.Busy("in use"), IOException.class);
     failsAs(new StorageException.OutOfRange(1, 2, 0), StorageException.OutOfSpace.class);
@@ -208,9 +208,9 @@ class NbdClientTest {
   void aLostConnectionFailsEveryCall() throws Exception {
     server.close();
     assertThatThrownBy(() -> read(client, 0, 1))
-        .isInstanceOf(StorageException.Failed.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessageContaining("reconnect");
-    assertThatThrownBy(client::flush).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(client::flush).isInstanceOf(StorageException.Unavailable.class);
   }
 
   @Test
@@ -218,7 +218,7 @@ class NbdClientTest {
     client.close();
     client.close();
     assertThatThrownBy(() -> read(client, 0, 1))
-        .isInstanceOf(StorageException.Failed.class)
+        .isInstanceOf(StorageException.Unavailable.class)
         .hasMessageContaining("is closed");
   }
 
@@ -255,7 +255,7 @@ class NbdClientTest {
   /// Ignores the outcome.
   private static void writeTo(NbdClient to, long offset, int length) {
     assertThatThrownBy(() -> to.write(offset, MemorySegment.ofArray(new byte[length])))
-        .isInstanceOf(StorageException.Failed.class);
+        .isInstanceOf(StorageException.Unavailable.class);
   }
 
   @Test

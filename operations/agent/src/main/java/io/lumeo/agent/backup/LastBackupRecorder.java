@@ -1,6 +1,7 @@
 package io.lumeo.agent.backup;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupCatalog.LastBackup;
@@ -8,7 +9,6 @@ import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -56,9 +56,8 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
 
   /// Updates the tags for one repository.
   ///
-  /// @throws StorageSystemException if the repository cannot be read, or a tag cannot be changed
-  public void update(RepositorySession session, BackupListing listing)
-      throws StorageSystemException {
+  /// @throws StorageException if the repository cannot be read, or a tag cannot be changed
+  public void update(RepositorySession session, BackupListing listing) throws StorageException {
     var catalog = session.catalog().read();
     var id = session.id();
     var inventory = host.system().basicInventory();
@@ -119,9 +118,8 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
   /// Removes the tags of manual backups that have [vanished][#hasVanished], and restores those
   /// whose disk is back.
   ///
-  /// @throws StorageSystemException if a tag cannot be changed
-  public void updateVanished(BackupCatalog catalog, Inventory inventory)
-      throws StorageSystemException {
+  /// @throws StorageException if a tag cannot be changed
+  public void updateVanished(BackupCatalog catalog, Inventory inventory) throws StorageException {
     for (var last : catalog.read().lastBackups()) {
       var volume =
           inventory
@@ -140,7 +138,7 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
   }
 
   private void setTag(Volume volume, String destination, Optional<Instant> takenAt)
-      throws StorageSystemException {
+      throws StorageException {
     Function<Optional<Instant>, SortedSet<String>> tags =
         time ->
             new TreeSet<>(time.map(at -> VolumeTags.lastBackup(destination, at)).stream().toList());

@@ -1,6 +1,7 @@
 package io.lumeo.agent.backup;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
@@ -9,9 +10,7 @@ import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
@@ -40,10 +39,10 @@ public record RecoveryManifestBuilder(
   /// @param backedUp the UUID of the volume in the backup. Only its options are read, since each
   ///   costs a request
   /// @param repository the address that the backup goes to
-  /// @throws StorageSystemException if the system or a file cannot be read
+  /// @throws StorageException if the system or a file cannot be read
   public RecoveryManifest build(
       Inventory inventory, String backedUp, String repository, BackupCatalog.Contents catalog)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       var file = configuration.flatMap(Configuration::file).filter(Files::exists);
       var texts =
@@ -78,7 +77,7 @@ public record RecoveryManifestBuilder(
           texts,
           machine(inventory, catalog));
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read the configuration for the backup", e);
+      throw StorageException.withContext("read the configuration for the backup", e);
     }
   }
 
@@ -140,8 +139,7 @@ public record RecoveryManifestBuilder(
   }
 
   /// A driver reports the option `min-replicas` as the detail `minReplicas`.
-  private Map<String, String> options(Inventory inventory, Volume volume)
-      throws StorageSystemException {
+  private Map<String, String> options(Inventory inventory, Volume volume) throws StorageException {
     var known =
         inventory.pool(volume.pool()).map(pool -> pool.traits().volumeOptions()).orElse(List.of());
     var options = new TreeMap<String, String>();

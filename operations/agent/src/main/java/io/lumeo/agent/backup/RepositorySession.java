@@ -1,6 +1,7 @@
 package io.lumeo.agent.backup;
 
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -14,7 +15,6 @@ import io.lumeo.copies.restic.RepositoryChecker;
 import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -44,14 +44,14 @@ public final class RepositorySession implements AutoCloseable {
   /// Opens the store.
   ///
   /// @param includeDeleted whether to read the deleted objects of a versioned bucket
-  /// @throws StorageSystemException if the address is invalid or a secret is unreadable
+  /// @throws StorageException if the address is invalid or a secret is unreadable
   public RepositorySession(
       RepositorySettings settings,
       boolean includeDeleted,
       SecretReader secrets,
       BackupCatalog catalog,
       InstantSource clock)
-      throws StorageSystemException {
+      throws StorageException {
     this.settings = settings;
 
     this.catalog = catalog;
@@ -70,9 +70,9 @@ public final class RepositorySession implements AutoCloseable {
 
   /// The process's `AWS_*` and `RESTIC_PASSWORD*` variables, overridden by the settings.
   ///
-  /// @throws StorageSystemException.Denied if a secret is unreadable
+  /// @throws StorageException.Denied if a secret is unreadable
   public static Function<String, Optional<String>> environment(
-      RepositorySettings settings, SecretReader secrets) throws StorageSystemException.Denied {
+      RepositorySettings settings, SecretReader secrets) throws StorageException.Denied {
     var overrides = new HashMap<String, Optional<String>>();
     settings.region().ifPresent(_ -> overrides.put("AWS_REGION", settings.region()));
     if (settings.accessKeyId().isPresent()) {
@@ -114,8 +114,8 @@ public final class RepositorySession implements AutoCloseable {
 
   /// The password from the settings, or else from restic's variables.
   ///
-  /// @throws StorageSystemException if there is none, or it is unreadable
-  public String password() throws StorageSystemException {
+  /// @throws StorageException if there is none, or it is unreadable
+  public String password() throws StorageException {
     if (password == null) {
       password = RepositoryPassword.read(null, null, environment);
     }
@@ -124,8 +124,8 @@ public final class RepositorySession implements AutoCloseable {
 
   /// Opens whichever repository is at the address.
   ///
-  /// @throws StorageSystemException if there is none, or the password is wrong
-  public ResticRepository repository() throws StorageSystemException {
+  /// @throws StorageException if there is none, or the password is wrong
+  public ResticRepository repository() throws StorageException {
     if (repository == null) {
       repository = ResticRepository.open(store, password(), clock);
     }
@@ -135,8 +135,8 @@ public final class RepositorySession implements AutoCloseable {
   /// Creates the repository.
   ///
   /// @param warnings receives the notice about its password
-  /// @throws StorageSystemException if it exists, or the store is inaccessible
-  public void create(Consumer<String> warnings) throws StorageSystemException {
+  /// @throws StorageException if it exists, or the store is inaccessible
+  public void create(Consumer<String> warnings) throws StorageException {
     repository = ResticRepository.create(store, password(), clock);
     warnings.accept(
         "created the repository %s; %s".formatted(store.name(), ResticRepository.PASSWORD_WARNING));
@@ -145,29 +145,29 @@ public final class RepositorySession implements AutoCloseable {
   /// Checks that the repository is one that earlier backups went to, and remembers it if there were
   /// none.
   ///
-  /// @throws StorageSystemException if it is missing or different
-  public void requireExpected() throws StorageSystemException {
+  /// @throws StorageException if it is missing or different
+  public void requireExpected() throws StorageException {
     catalog.requireExpected(store);
     trust();
   }
 
   /// Accepts the repository that is at the address now.
   ///
-  /// @throws StorageSystemException if it cannot be opened
-  public void trust() throws StorageSystemException {
+  /// @throws StorageException if it cannot be opened
+  public void trust() throws StorageException {
     catalog.remember(store.name(), id());
   }
 
   /// The repository's [ID][BackupCatalog#idOf].
   ///
-  /// @throws StorageSystemException if it cannot be opened
-  public String id() throws StorageSystemException {
+  /// @throws StorageException if it cannot be opened
+  public String id() throws StorageException {
     if (id == null) {
       var name = repository().name();
       id =
           BackupCatalog.idOf(store)
               .orElseThrow(() ->
-                  new StorageSystemException.NotFound(
+                  new StorageException.NotFound(
                       "the repository %s has disappeared; check its disk".formatted(name)));
     }
     return id;
@@ -175,16 +175,16 @@ public final class RepositorySession implements AutoCloseable {
 
   /// Lists the backups of all installations.
   ///
-  /// @throws StorageSystemException if the repository cannot be opened
-  public BackupListing list() throws StorageSystemException {
+  /// @throws StorageException if the repository cannot be opened
+  public BackupListing list() throws StorageException {
     return BackupListing.read(repository());
   }
 
   /// Deletes backups permanently.
   ///
   /// @param listed includes those of them that are readable
-  /// @throws StorageSystemException if the repository is locked or inaccessible
-  public void forget(Set<ResticId> ids, List<VolumeBackup> listed) throws StorageSystemException {
+  /// @throws StorageException if the repository is locked or inaccessible
+  public void forget(Set<ResticId> ids, List<VolumeBackup> listed) throws StorageException {
     repository().forget(ids);
     catalog.forget(
         listed.stream()
@@ -194,12 +194,12 @@ public final class RepositorySession implements AutoCloseable {
 
   /// Records the result of verifying these backups, and marks all others that share their damage.
   ///
-  /// @throws StorageSystemException if the catalog cannot be read
+  /// @throws StorageException if the catalog cannot be read
   public void recordVerification(
       Collection<VolumeBackup> backups,
       VerificationReport report,
       RepositoryChecker.DataSample sample)
-      throws StorageSystemException {
+      throws StorageException {
     var damaged = report.affectedIds();
     var now = clock.instant();
     catalog.edit(contents ->
@@ -219,11 +219,11 @@ public final class RepositorySession implements AutoCloseable {
   }
 
   private static String read(SecretReader secrets, SecretSource secret)
-      throws StorageSystemException.Denied {
+      throws StorageException.Denied {
     try {
       return secrets.read(secret).reveal().strip();
     } catch (IOException e) {
-      throw new StorageSystemException.Denied(String.valueOf(e.getMessage()));
+      throw new StorageException.Denied(String.valueOf(e.getMessage()));
     }
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.agent.backup;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.RepositorySettings;
@@ -14,7 +15,6 @@ import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
@@ -32,18 +32,18 @@ public record ScrubRun(
     InstantSource clock) {
   /// The configured repositories, and the others to which the host's volumes were backed up.
   ///
-  /// @throws StorageSystemException if the catalog or the host cannot be read
+  /// @throws StorageException if the catalog or the host cannot be read
   public List<RepositorySettings> repositories(List<RepositorySettings> configured)
-      throws StorageSystemException {
+      throws StorageException {
     return repositories(configured, catalog, host.system().basicInventory());
   }
 
   /// As [#repositories(List)], for an inventory.
   ///
-  /// @throws StorageSystemException if the catalog cannot be read
+  /// @throws StorageException if the catalog cannot be read
   public static List<RepositorySettings> repositories(
       List<RepositorySettings> configured, BackupCatalog catalog, Inventory inventory)
-      throws StorageSystemException {
+      throws StorageException {
     var byAddress = new LinkedHashMap<String, RepositorySettings>();
     configured.forEach(one -> byAddress.putIfAbsent(one.address(), one));
     catalog.read().lastBackups().stream()
@@ -56,7 +56,7 @@ public record ScrubRun(
   /// scrub if that leaves nothing to report.
   ///
   /// @param readLimit in bytes per second
-  /// @throws StorageSystemException if the pool does not support the mode or is inaccessible
+  /// @throws StorageException if the pool does not support the mode or is inaccessible
   /// @throws IOException if the audit log cannot be written
   public ScrubReport scrub(
       Pool pool,
@@ -64,7 +64,7 @@ public record ScrubRun(
       ScrubMode mode,
       long readLimit,
       ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     SnapshotCopyRun.checkReadable(host);
     if (audit.changes().isDry()) {
       SnapshotCopier.ChangeApplier planner =
@@ -101,7 +101,7 @@ public record ScrubRun(
   }
 
   private ScrubReport run(PoolScrubber scrubber, List<RepositorySettings> repositories)
-      throws StorageSystemException {
+      throws StorageException {
     var sessions = new ArrayList<RepositorySession>();
     var open = new ArrayList<ResticRepository>();
     var unavailable = new ArrayList<String>();
@@ -110,16 +110,16 @@ public record ScrubRun(
         try {
           sessions.add(new RepositorySession(settings, false, secrets, catalog, clock));
           open.add(sessions.getLast().repository());
-        } catch (StorageSystemException.Cancelled stopped) {
+        } catch (StorageException.Cancelled stopped) {
           throw stopped;
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           unavailable.add(
               "cannot use the repository %s: %s".formatted(settings.name(), failure.getMessage()));
         }
       }
       var report = scrubber.run(open, unavailable);
       if (report.snapshots() == 0 && report.affected().isEmpty() && !report.errors().isEmpty()) {
-        throw new StorageSystemException.CommandFailed(
+        throw new StorageException.CommandFailed(
             "nothing was compared: " + report.errors().getFirst());
       }
       return report;

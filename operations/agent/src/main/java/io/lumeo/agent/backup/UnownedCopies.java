@@ -2,13 +2,13 @@ package io.lumeo.agent.backup;
 
 import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -56,8 +56,8 @@ public record UnownedCopies(String policy, ManagedHost host, List<Volume> copies
 
   /// Assigns the replicated snapshots to this installation.
   ///
-  /// @throws StorageSystemException if a tag cannot be changed
-  public void adopt(SnapshotCopier.ChangeApplier applier) throws StorageSystemException {
+  /// @throws StorageException if a tag cannot be changed
+  public void adopt(SnapshotCopier.ChangeApplier applier) throws StorageException {
     for (var copy : copies) {
       var own = InstallationId.of(host).orElseThrow().id();
       var twin = VolumeTags.foreignInstallation(own, copy.tags()).orElseThrow();

@@ -1,7 +1,7 @@
 package io.lumeo.agent.change;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 
 /// Admission check of a change by the owner's rules, as opposed to the system's own.
@@ -10,8 +10,8 @@ public interface AdmissionCheck {
 
   /// Checks a change before it is planned.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  Verdict check(StorageSystem system, Change change) throws StorageSystemException;
+  /// @throws StorageException if the system cannot be queried
+  Verdict check(StorageSystem system, Change change) throws StorageException;
 
   /// The result of an admission check.
   sealed interface Verdict {}

@@ -1,9 +1,9 @@
 package io.lumeo.agent.change;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
@@ -26,9 +26,9 @@ public final class ChangeRequest {
   public interface ChangeFactory {
     /// Builds the change.
     ///
-    /// @throws StorageSystemException if it cannot be built from this inventory
+    /// @throws StorageException if it cannot be built from this inventory
     /// @throws IOException if other input cannot be read
-    Change of(Inventory inventory) throws StorageSystemException, IOException;
+    Change of(Inventory inventory) throws IOException;
   }
 
   /// Sees each plan right before it is applied, and throws to stop it. Not called in a dry run.
@@ -37,9 +37,9 @@ public final class ChangeRequest {
     /// Confirms a plan.
     ///
     /// @return whether a user approved this exact plan, which disables replanning
-    /// @throws StorageSystemException to reject the plan
+    /// @throws StorageException to reject the plan
     /// @throws IOException if the confirmation cannot be obtained
-    boolean confirm(PlanView plan) throws StorageSystemException, IOException;
+    boolean confirm(PlanView plan) throws IOException;
   }
 
   /// Creates a request for a fixed change. The first plan uses the system's cached inventory.
@@ -69,8 +69,8 @@ public final class ChangeRequest {
     return this;
   }
 
-  /// Fails with [StorageSystemException.StalePlan] unless the pool is at the sequence that a dry
-  /// run showed.
+  /// Fails with [StorageException.StalePlan] unless the pool is at the sequence that a dry run
+  /// showed.
   public ChangeRequest atSequence(long expected) {
     sequence = expected;
     return this;
@@ -91,10 +91,10 @@ public final class ChangeRequest {
   /// Checks the expected sequence and asks for confirmation.
   ///
   /// @return whether the caller wants this plan and no other
-  boolean confirm(ChangeResult planned) throws StorageSystemException, IOException {
+  boolean confirm(ChangeResult planned) throws IOException {
     var found = planned.plan().sequence();
     if (sequence != null && sequence != found) {
-      throw new StorageSystemException.StalePlan(
+      throw new StorageException.StalePlan(
           "%s has changed since the plan was created (sequence %d, now %d); review the plan again"
               .formatted(system.name(), sequence, found));
     }

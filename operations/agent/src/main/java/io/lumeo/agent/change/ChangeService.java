@@ -5,10 +5,10 @@ import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.AuditSummary;
 import io.lumeo.audit.ExecutedCommand;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -154,17 +154,16 @@ public final class ChangeService {
   /// Applies a change and throws on failure. Since the caller sees errors, only applied plans and
   /// admission rejections are recorded, under a verb derived from the change.
   ///
-  /// @throws StorageSystemException if the change fails or cannot be recorded: `Refused` before,
+  /// @throws StorageException if the change fails or cannot be recorded: `Refused` before,
   ///   `PartiallyApplied` afterwards
   /// @throws IOException only from the request's change factory or confirmation
-  public ChangeResult change(ChangeRequest request) throws StorageSystemException, IOException {
+  public ChangeResult change(ChangeRequest request) throws IOException {
     try (var lock = new ReplanLock(request.system)) {
       return change(request, lock);
     }
   }
 
-  private ChangeResult change(ChangeRequest request, ReplanLock lock)
-      throws StorageSystemException, IOException {
+  private ChangeResult change(ChangeRequest request, ReplanLock lock) throws IOException {
     var system = request.system;
     var factory = request.factory;
     for (var attempt = 1; ; attempt++) {
@@ -183,7 +182,7 @@ public final class ChangeService {
         if (attempt < MAX_ATTEMPTS) {
           continue;
         }
-        throw new StorageSystemException.StalePlan(
+        throw new StorageException.StalePlan(
             "the volume is being resized concurrently; check its size and retry");
       }
       var planned = new ChangeResult(plan, seen, Optional.empty());
@@ -209,7 +208,7 @@ public final class ChangeService {
                                 .apply(system, plan, request.progress)
                             : system.apply(plan, request.progress));
         return new ChangeResult(plan, seen, Optional.of(outcome));
-      } catch (StorageSystemException.StalePlan moved) {
+      } catch (StorageException.StalePlan moved) {
         if (isPlanSeen || attempt == MAX_ATTEMPTS) {
           throw moved;
         }
@@ -221,9 +220,9 @@ public final class ChangeService {
   /// Applies a fixed change without confirmation. A change of internal tags is recorded as
   /// bookkeeping. Not for a dry run.
   ///
-  /// @throws StorageSystemException if the change fails or cannot be recorded
+  /// @throws StorageException if the change fails or cannot be recorded
   public PlanOutcome change(StorageSystem system, ChangeAuthor author, Change change)
-      throws StorageSystemException {
+      throws StorageException {
     var request = new ChangeRequest(system, author, change);
     if (change instanceof Change.SetTags tags
         && Stream.concat(tags.add().stream(), tags.remove().stream())
@@ -250,7 +249,7 @@ public final class ChangeService {
       throws IOException {
     try (var lock = new ReplanLock(system)) {
       return attempt(system, intent, change, reason, progress, lock);
-    } catch (StorageSystemException lockFailure) {
+    } catch (StorageException lockFailure) {
       return notApplied(intent, reason, JobActionResult.of(lockFailure));
     }
   }
@@ -262,12 +261,12 @@ public final class ChangeService {
       String reason,
       ProgressMonitor progress,
       ReplanLock lock)
-      throws StorageSystemException, IOException {
+      throws IOException {
     for (var attempt = 1; ; attempt++) {
       Plan plan;
       try {
         plan = plan(system, change, admissionCheck.check(system, change), attempt == 1);
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         return notApplied(intent, reason, JobActionResult.notStarted(failure));
       } catch (RuntimeException bug) {
         var message = "system %s cannot plan the change: %s".formatted(system.name(), bug);
@@ -286,8 +285,7 @@ public final class ChangeService {
       var applied =
           apply(
               system, intent, plan, fullReason, null, () -> purpose.apply(system, plan, progress));
-      if (!(applied.thrown() instanceof StorageSystemException.StalePlan)
-          || attempt == MAX_ATTEMPTS) {
+      if (!(applied.thrown() instanceof StorageException.StalePlan) || attempt == MAX_ATTEMPTS) {
         return applied.result();
       }
       lock.acquireAfter(plan);
@@ -314,17 +312,17 @@ public final class ChangeService {
   public interface UnplannedChange<T> {
     /// Applies the change.
     ///
-    /// @throws StorageSystemException if it fails
-    T run() throws StorageSystemException;
+    /// @throws StorageException if it fails
+    T run() throws StorageException;
   }
 
   /// Applies a change that has no plan, between the audit records of its intent and its outcome.
   /// Not for a dry run.
   ///
-  /// @throws StorageSystemException also if it cannot be recorded: `Refused` before,
-  ///   `PartiallyApplied` afterwards
+  /// @throws StorageException also if it cannot be recorded: `Refused` before, `PartiallyApplied`
+  ///   afterwards
   public <T> T perform(AuditIntent intent, String reason, UnplannedChange<T> change)
-      throws StorageSystemException {
+      throws StorageException {
     if (recorders == null) {
       return change.run();
     }
@@ -337,7 +335,7 @@ public final class ChangeService {
         var result = change.run();
         pending.end(List.of(recorder.line(intent, AuditResult.DONE, reason)));
         return result;
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         var message = "%s; %s".formatted(reason, failure.getMessage());
         pending.end(
             List.of(recorder.line(intent, JobActionResult.of(failure).auditResult(), message)));
@@ -345,7 +343,7 @@ public final class ChangeService {
       }
     } catch (IOException e) {
       throw isBegun
-          ? new StorageSystemException.PartiallyApplied(
+          ? new StorageException.PartiallyApplied(
               "operation %s finished, but its outcome could not be recorded: %s"
                   .formatted(intent.verb(), e.getMessage()),
               e)
@@ -355,13 +353,13 @@ public final class ChangeService {
 
   /// Finishes an interrupted plan. Not for a dry run.
   ///
-  /// @throws StorageSystemException if the plan cannot be finished or recorded
+  /// @throws StorageException if the plan cannot be finished or recorded
   public PlanOutcome finish(
       StorageSystem system,
       ChangeAuthor author,
       UnfinishedPlan unfinished,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return recover(
         system,
         author,
@@ -372,20 +370,20 @@ public final class ChangeService {
 
   /// Undoes an interrupted plan. Not for a dry run.
   ///
-  /// @throws StorageSystemException if the plan cannot be rolled back or recorded
+  /// @throws StorageException if the plan cannot be rolled back or recorded
   public PlanOutcome undo(
       StorageSystem system,
       ChangeAuthor author,
       UnfinishedPlan unfinished,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return recover(
         system, author, "plan.undo", unfinished.plan(), () -> system.undo(unfinished, progress));
   }
 
   private PlanOutcome recover(
       StorageSystem system, ChangeAuthor author, String verb, Plan plan, DriverCall work)
-      throws StorageSystemException {
+      throws StorageException {
     if (isDry) {
       throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
     }
@@ -397,9 +395,9 @@ public final class ChangeService {
   /// applying.
   private static Plan plan(
       StorageSystem system, Change change, AdmissionCheck.Verdict verdict, boolean isInventoryFresh)
-      throws StorageSystemException {
+      throws StorageException {
     if (verdict instanceof AdmissionCheck.Rejected(var reason)) {
-      throw new StorageSystemException.Refused(reason);
+      throw new StorageException.Refused(reason);
     }
     var plan = isInventoryFresh ? system.planFromCachedState(change) : system.plan(change);
     return verdict instanceof AdmissionCheck.Warned(var reason) ? plan.withWarning(reason) : plan;
@@ -408,7 +406,7 @@ public final class ChangeService {
   /// Whether a volume was resized between building the change and planning it. A relative resize
   /// would then lose the concurrent one.
   private static boolean isResizeStale(StorageSystem system, Plan plan, Inventory seen)
-      throws StorageSystemException {
+      throws StorageException {
     var uuid =
         switch (plan.change()) {
           case Change.ExtendVolume extend -> extend.volume();
@@ -440,7 +438,7 @@ public final class ChangeService {
       Plan plan,
       Optional<Inventory> seen,
       DriverCall work)
-      throws StorageSystemException {
+      throws StorageException {
     var reason =
         Stream.concat(plan.steps().stream().map(Plan.Step::title), warnings(plan))
             .collect(Collectors.joining(", ", author.reason() + ": ", ""));
@@ -448,7 +446,7 @@ public final class ChangeService {
       return apply(system, intent, plan, reason, new ChangeAuditFields(plan.change(), seen), work)
           .outcome();
     } catch (OutcomeNotRecordedException e) {
-      throw new StorageSystemException.PartiallyApplied(
+      throw new StorageException.PartiallyApplied(
           ("plan %s finished, but its outcome could not be recorded: %s; the agent will"
                   + " record this when it starts")
               .formatted(plan.id(), e.getMessage()),
@@ -512,9 +510,9 @@ public final class ChangeService {
     JobActionResult result;
     Exception thrown = null;
     try {
-      var outcome = transcript.<PlanOutcome, StorageSystemException>during(work::run);
+      var outcome = transcript.<PlanOutcome, StorageException>during(work::run);
       result = gain == null ? new JobActionResult.Done(outcome) : gain.of(outcome);
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       result = JobActionResult.of(failure);
       thrown = failure;
     } catch (RuntimeException bug) {
@@ -550,7 +548,7 @@ public final class ChangeService {
     return result;
   }
 
-  private void recordRefusal(AuditIntent intent, String reason) throws StorageSystemException {
+  private void recordRefusal(AuditIntent intent, String reason) throws StorageException {
     try {
       refuse(intent, reason);
     } catch (IOException e) {
@@ -558,19 +556,19 @@ public final class ChangeService {
     }
   }
 
-  private StorageSystemException notRecorded(IOException e) {
+  private StorageException notRecorded(IOException e) {
     var refusal = "the change was rejected because it cannot be audited: ";
     var shortage = Optional.ofNullable(recorders).flatMap(RecorderSource::shortage);
     return shortage.isPresent()
-        ? new StorageSystemException.OutOfSpace(
-            refusal + shortage.get() + "; free some space on that disk", 0)
-        : new StorageSystemException.Refused(refusal + e.getMessage());
+        ? new StorageException.OutOfSpace(
+            refusal + shortage.get() + "; free some space on that disk")
+        : new StorageException.Refused(refusal + e.getMessage());
   }
 
   /// A call of the driver.
   @FunctionalInterface
   interface DriverCall {
-    PlanOutcome run() throws StorageSystemException;
+    PlanOutcome run() throws StorageException;
   }
 
   /// The result of a driver applying or finishing a plan. The driver's exception is kept, so that
@@ -595,8 +593,8 @@ public final class ChangeService {
     }
 
     /// Returns the outcome, or throws what the driver threw.
-    PlanOutcome outcome() throws StorageSystemException {
-      if (thrown instanceof StorageSystemException failure) {
+    PlanOutcome outcome() throws StorageException {
+      if (thrown instanceof StorageException failure) {
         throw failure;
       }
       if (thrown instanceof RuntimeException bug) {

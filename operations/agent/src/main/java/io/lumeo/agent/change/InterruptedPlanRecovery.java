@@ -3,11 +3,11 @@ package io.lumeo.agent.change;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -44,18 +44,17 @@ public final class InterruptedPlanRecovery {
   /// next time.
   ///
   /// @return whether nothing is left
-  /// @throws StorageSystemException if the host cannot be read
+  /// @throws StorageException if the host cannot be read
   /// @throws IOException if it cannot be recorded
-  public boolean recover() throws StorageSystemException, IOException {
+  public boolean recover() throws IOException {
     return recover(null) != RecoveryResult.PARTIAL;
   }
 
   /// Recovers using a fresh inventory, if one is given.
   ///
-  /// @throws StorageSystemException if the host cannot be queried
+  /// @throws StorageException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public RecoveryResult recover(@Nullable Inventory seen)
-      throws StorageSystemException, IOException {
+  public RecoveryResult recover(@Nullable Inventory seen) throws IOException {
     return recoverAll(
         () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
   }
@@ -63,13 +62,13 @@ public final class InterruptedPlanRecovery {
   /// Recovers plans on a host that another installation manages. Inspection clones are skipped,
   /// because the locks that distinguish live from abandoned ones are not in this state.
   ///
-  /// @throws StorageSystemException if the host cannot be queried
+  /// @throws StorageException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public void recoverAsGuest() throws StorageSystemException, IOException {
+  public void recoverAsGuest() throws IOException {
     var _ = recoverAll(this::unfinishedButInspections);
   }
 
-  private List<UnfinishedPlan> unfinishedButInspections() throws StorageSystemException {
+  private List<UnfinishedPlan> unfinishedButInspections() throws StorageException {
     var all = host.system().unfinishedPlans();
     if (all.isEmpty()) {
       return all;
@@ -85,10 +84,10 @@ public final class InterruptedPlanRecovery {
   }
 
   private interface PlanFinder {
-    List<UnfinishedPlan> find() throws StorageSystemException;
+    List<UnfinishedPlan> find() throws StorageException;
   }
 
-  private RecoveryResult recoverAll(PlanFinder search) throws StorageSystemException, IOException {
+  private RecoveryResult recoverAll(PlanFinder search) throws IOException {
     // Checked before and after the search: a plan that began or ended meanwhile is not ours.
     var alive = recorder.inProgress();
     var unfinished = search.find();
@@ -168,8 +167,7 @@ public final class InterruptedPlanRecovery {
   }
 
   /// Closes changes that the system finished but the agent died before recording.
-  private void close(List<ChangeRecorder.OpenChange> open)
-      throws StorageSystemException, IOException {
+  private void close(List<ChangeRecorder.OpenChange> open) throws IOException {
     var inventory = host.system().inventory();
     for (var change : open) {
       long sequence = inventory.pool(change.pool()).map(Pool::sequence).orElse(-1L);

@@ -1,7 +1,7 @@
 package io.lumeo.agent.change;
 
 import io.lumeo.audit.AuditResult;
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.util.List;
@@ -64,7 +64,7 @@ public sealed interface JobActionResult {
   /// @param uncertain whether some of it may have been done all the same
   /// @param cause where callers must tell kinds of failure apart, such as damage from an
   ///   interruption; else null
-  record Failed(String message, boolean uncertain, @Nullable StorageSystemException cause)
+  record Failed(String message, boolean uncertain, @Nullable StorageException cause)
       implements JobActionResult {
     /// A failure of no particular kind.
     public Failed(String message, boolean uncertain) {
@@ -72,7 +72,7 @@ public sealed interface JobActionResult {
     }
 
     /// A failure that has changed nothing, and keeps its kind.
-    public Failed(StorageSystemException cause) {
+    public Failed(StorageException cause) {
       this(cause.getMessage(), false, cause);
     }
   }
@@ -102,30 +102,28 @@ public sealed interface JobActionResult {
   }
 
   /// The result of a failure before anything was changed.
-  static JobActionResult notStarted(StorageSystemException failure) {
+  static JobActionResult notStarted(StorageException failure) {
     return of(failure) instanceof Refused refused
         ? refused
         : new Failed(failure.getMessage(), false);
   }
 
   /// The result of a failure to apply a plan.
-  static JobActionResult of(StorageSystemException failure) {
+  static JobActionResult of(StorageException failure) {
     var reason = failure.getMessage();
     return switch (failure) {
-      case StorageSystemException.Refused _,
-          StorageSystemException.OutOfSpace _,
-          StorageSystemException.Unsupported _,
-          StorageSystemException.NotFound _ ->
+      case StorageException.Refused _,
+          StorageException.OutOfSpace _,
+          StorageException.Unsupported _,
+          StorageException.NotFound _ ->
           new Refused(reason);
-      case StorageSystemException.StalePlan _,
-          StorageSystemException.Busy _,
-          StorageSystemException.Denied _ ->
+      case StorageException.StalePlan _, StorageException.Busy _, StorageException.Denied _ ->
           new Failed(reason, false);
-      case StorageSystemException.CommandFailed _,
-          StorageSystemException.TimedOut _,
-          StorageSystemException.Unreachable _,
-          StorageSystemException.PartiallyApplied _,
-          StorageSystemException.Cancelled _ ->
+      case StorageException.CommandFailed _,
+          StorageException.TimedOut _,
+          StorageException.Unavailable _,
+          StorageException.PartiallyApplied _,
+          StorageException.Cancelled _ ->
           new Failed(reason, true);
     };
   }

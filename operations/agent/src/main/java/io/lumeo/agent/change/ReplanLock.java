@@ -1,7 +1,7 @@
 package io.lumeo.agent.change;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanLockProvider;
 import io.lumeo.storage.plan.PoolLockManager;
@@ -18,7 +18,7 @@ final class ReplanLock implements AutoCloseable {
   }
 
   /// Does nothing if the lock is held already, or if the driver offers none.
-  void acquireAfter(Plan stale) throws StorageSystemException {
+  void acquireAfter(Plan stale) throws StorageException {
     var provider = system.extension(PlanLockProvider.class);
     if (held == null && provider.isPresent()) {
       held = provider.get().lock(stale);
@@ -26,7 +26,7 @@ final class ReplanLock implements AutoCloseable {
   }
 
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     if (held != null) {
       held.close();
     }

@@ -2,8 +2,8 @@ package io.lumeo.agent.change;
 
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.util.List;
@@ -34,7 +34,7 @@ public final class TrimMeasurement {
           .map(Volume::data)
           .map(use -> OptionalLong.of(use.usedBytes()))
           .orElse(OptionalLong.empty());
-    } catch (StorageSystemException | RuntimeException unknown) {
+    } catch (StorageException | RuntimeException unknown) {
       // Only the gain stays unknown; the trim reports its own errors.
       return OptionalLong.empty();
     }

@@ -1,8 +1,8 @@
 package io.lumeo.agent.libvirt;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.RbdAddress;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public record DomainDisk(
     boolean reconnects,
     boolean encrypted) {
   /// Parses the output of `virsh dumpxml`.
-  static List<DomainDisk> parse(String xml) throws StorageSystemException {
+  static List<DomainDisk> parse(String xml) throws StorageException {
     try {
       var parsers = DocumentBuilderFactory.newDefaultInstance();
       parsers.setFeature("http://apache.org/xml/features/disallow-doctype-decl", true);
@@ -66,7 +66,7 @@ public record DomainDisk(
         | SAXException
         | XPathExpressionException
         | IOException e) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "cannot parse the domain XML from virsh: " + e.getMessage(), e);
     }
   }

@@ -1,13 +1,13 @@
 package io.lumeo.agent.libvirt;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A libvirt domain. Its methods throw [StorageSystemException.CommandFailed] if `virsh` fails.
+/// A libvirt domain. Its methods throw [StorageException.CommandFailed] if `virsh` fails.
 ///
 /// @param commands runs `virsh`
 /// @param uri the libvirt connection
@@ -22,8 +22,8 @@ public record LibvirtDomain(CommandRunner commands, String uri, String name) {
 
   /// Reads the state.
   ///
-  /// @throws StorageSystemException if libvirt is unreachable or has no such domain
-  public State state() throws StorageSystemException {
+  /// @throws StorageException if libvirt is unreachable or has no such domain
+  public State state() throws StorageException {
     return switch (virsh("domstate").strip()) {
       case "shut off" -> State.SHUT_OFF;
       case "paused" -> State.PAUSED;
@@ -33,15 +33,15 @@ public record LibvirtDomain(CommandRunner commands, String uri, String name) {
 
   /// Lists the writable disks.
   ///
-  /// @throws StorageSystemException if libvirt is unreachable or has no such domain
-  public List<DomainDisk> disks() throws StorageSystemException {
+  /// @throws StorageException if libvirt is unreachable or has no such domain
+  public List<DomainDisk> disks() throws StorageException {
     return DomainDisk.parse(virsh("dumpxml"));
   }
 
   /// Runs a `virsh` command on this domain, and returns its output.
   ///
-  /// @throws StorageSystemException if it fails
-  public String virsh(String command, String... options) throws StorageSystemException {
+  /// @throws StorageException if it fails
+  public String virsh(String command, String... options) throws StorageException {
     var arguments = new ArrayList<>(List.of("virsh", "--connect", uri, command, "--domain", name));
     arguments.addAll(List.of(options));
     try {
@@ -54,12 +54,12 @@ public record LibvirtDomain(CommandRunner commands, String uri, String name) {
       throw failure(command, String.valueOf(e.getMessage()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageSystemException.Cancelled("virsh %s was interrupted".formatted(command));
+      throw new StorageException.Cancelled("virsh %s was interrupted".formatted(command));
     }
   }
 
-  private StorageSystemException failure(String command, String output) {
-    return new StorageSystemException.CommandFailed(
+  private StorageException failure(String command, String output) {
+    return new StorageException.CommandFailed(
         "virsh %s failed for domain %s at %s: %s".formatted(command, name, uri, oneLine(output)));
   }
 

@@ -4,6 +4,8 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotHookRunner;
 import io.lumeo.agent.runs.VolumeSelection;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -11,8 +13,6 @@ import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
@@ -90,9 +90,9 @@ public final class MigrationCutover {
   /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
-  /// @throws StorageSystemException if a precondition fails
+  /// @throws StorageException if a precondition fails
   /// @throws IOException if the audit log cannot be written
-  public void validate(boolean mayBeInUse) throws StorageSystemException, IOException {
+  public void validate(boolean mayBeInUse) throws IOException {
     var sourceState = run.readSource();
     var targetState = run.readTarget();
     if (migration.isCommitted(sourceState, targetState)) {
@@ -103,7 +103,7 @@ public final class MigrationCutover {
   }
 
   private void check(Inventory sourceState, SnapshotCopyTarget targetState, boolean mayBeInUse)
-      throws StorageSystemException, IOException {
+      throws IOException {
     run.check(sourceState, targetState);
     if (!mayBeInUse) {
       checkUnused();
@@ -115,13 +115,12 @@ public final class MigrationCutover {
   /// @param stop stops the writer on the source host
   /// @param timeout how long to wait for the writer
   /// @throws Busy if the volume is in use, or was written to before the commit
-  /// @throws StorageSystemException.Refused if it was written to afterwards, or the new volume is
-  ///   gone
-  /// @throws StorageSystemException.Cancelled if cancelled before the volume is fenced
+  /// @throws StorageException.Refused if it was written to afterwards, or the new volume is gone
+  /// @throws StorageException.Cancelled if cancelled before the volume is fenced
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public Result finish(Optional<CommandHook> stop, Duration timeout)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     return run.recorded(
         "migration.finish",
         () -> {
@@ -144,7 +143,7 @@ public final class MigrationCutover {
 
   /// Transfers as much as possible while the writer still runs.
   private void stopWriter(Inventory sourceState, Optional<CommandHook> stop, Duration timeout)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     if (isInUse()) {
       stages.accept(Stage.CATCHING_UP);
       var _ = run.catchUp(progress);
@@ -159,7 +158,7 @@ public final class MigrationCutover {
           new SnapshotHookRunner(context, ResolvedPolicy.of(migration.policy()), context.now());
       var result = hooks.stop(stop.get());
       if (!result.isSuccess()) {
-        throw new StorageSystemException.CommandFailed(result.message());
+        throw new StorageException.CommandFailed(result.message());
       }
     }
     var time = context.state().time();
@@ -170,8 +169,7 @@ public final class MigrationCutover {
     }
     while (isInUse && Duration.ofNanos(time.nanos() - began).compareTo(timeout) < 0) {
       if (progress.isCancelled()) {
-        throw new StorageSystemException.Cancelled(
-            "cancelled while waiting; the volume has not moved");
+        throw new StorageException.Cancelled("cancelled while waiting; the volume has not moved");
       }
       checkCancelled();
       time.newWakeup().await(POLL_INTERVAL);
@@ -183,18 +181,18 @@ public final class MigrationCutover {
     }
   }
 
-  private void checkCancelled() throws StorageSystemException {
+  private void checkCancelled() throws StorageException {
     if (MigrationLocks.isCancelWaiting(run.context(), migration)) {
-      throw new StorageSystemException.Cancelled(
+      throw new StorageException.Cancelled(
           "the migration is being cancelled; the volume has not moved");
     }
   }
 
-  private boolean isInUse() throws StorageSystemException {
+  private boolean isInUse() throws StorageException {
     return run.context().system().isInUse(migration.settings().volume());
   }
 
-  private void checkUnused() throws StorageSystemException {
+  private void checkUnused() throws StorageException {
     if (isInUse()) {
       var sourceState = run.context().system().inventory();
       var volume = run.volume(sourceState);
@@ -209,7 +207,7 @@ public final class MigrationCutover {
   }
 
   /// Creates the new volume under a temporary name.
-  private Volume draftBehindFence(boolean hasDrafts) throws StorageSystemException, IOException {
+  private Volume draftBehindFence(boolean hasDrafts) throws IOException {
     try {
       stages.accept(Stage.FENCING);
       var left = hasDrafts ? run.deleteDrafts() : List.<String>of();
@@ -227,16 +225,16 @@ public final class MigrationCutover {
       var draft = draft(targetState, copied.volume(), old, last);
       run.markDeparture();
       return draft;
-    } catch (StorageSystemException | IOException | RuntimeException failure) {
+    } catch (IOException | RuntimeException failure) {
       unfenceAfter(failure, false);
       throw failure;
     }
   }
 
-  private void commit(Volume draft) throws StorageSystemException {
+  private void commit(Volume draft) throws StorageException {
     try {
       run.apply(run.target(), new Change.Rename(draft.uuid(), migration.settings().name()));
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       if (unfenceAfter(failure, true)) {
         throw failure;
       }
@@ -246,17 +244,16 @@ public final class MigrationCutover {
   /// Takes the fence away, unless the new volume has its name in spite of the failure.
   ///
   /// @return whether it did
-  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived)
-      throws StorageSystemException {
+  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived) throws StorageException {
     try {
       if (mayHaveArrived && migration.isCommitted(run.readSource(), run.recoverTarget())) {
         return false;
       }
       run.unfence();
       return true;
-    } catch (StorageSystemException stillFenced) {
+    } catch (StorageException stillFenced) {
       failure.addSuppressed(stillFenced);
-      throw new StorageSystemException.PartiallyApplied(
+      throw new StorageException.PartiallyApplied(
           ("%s; the volume stays fenced (renamed to prevent writes) until the migration is"
                   + " finished or cancelled")
               .formatted(failure.getMessage()),
@@ -267,7 +264,7 @@ public final class MigrationCutover {
   /// Renames the volume, then checks for clients that opened it before.
   ///
   /// @return the volume as it was before
-  private Volume fence() throws StorageSystemException {
+  private Volume fence() throws StorageException {
     var sourceState = run.readSource();
     var volume = run.volume(sourceState);
     var host = run.context().host();
@@ -280,8 +277,7 @@ public final class MigrationCutover {
   }
 
   /// Takes the final snapshot, and verifies that the copy with this UUID matches it.
-  private Volume lastSnapshot(SnapshotCopyTarget targetState, String copy)
-      throws StorageSystemException {
+  private Volume lastSnapshot(SnapshotCopyTarget targetState, String copy) throws StorageException {
     var copied =
         targetState
             .inventory()
@@ -308,7 +304,7 @@ public final class MigrationCutover {
     return last;
   }
 
-  private boolean differ(Volume snapshot, Volume older) throws StorageSystemException {
+  private boolean differ(Volume snapshot, Volume older) throws StorageException {
     return snapshot.sizeBytes() != older.sizeBytes()
         || !run.context().system().delta(snapshot.uuid(), older.uuid()).isEmpty();
   }
@@ -316,7 +312,7 @@ public final class MigrationCutover {
   /// Its first snapshot is the base for moving back. The copy is not: few systems can compare a
   /// clone with its origin.
   private Volume draft(SnapshotCopyTarget targetState, String copy, Volume old, Volume last)
-      throws StorageSystemException {
+      throws StorageException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
     var access =
@@ -345,7 +341,7 @@ public final class MigrationCutover {
   }
 
   /// Runs the idempotent steps after the commit.
-  private Result conclude() throws StorageSystemException {
+  private Result conclude() throws StorageException {
     stages.accept(Stage.CONFIRMING);
     run.activate(arrived(run.readTarget()));
     var sourceState = run.readSource();
@@ -386,8 +382,8 @@ public final class MigrationCutover {
   }
 
   /// If a cutover was killed, the new volume may have been in use for days.
-  private StorageSystemException writtenAfterCommit(String old) throws StorageSystemException {
-    return new StorageSystemException.Refused(
+  private StorageException writtenAfterCommit(String old) throws StorageException {
+    return new StorageException.Refused(
         ("volume %s has moved, but the old volume %s may have been written to since; %s; to"
                 + " ignore those writes, cancel the migration, which keeps both volumes")
             .formatted(
@@ -400,7 +396,7 @@ public final class MigrationCutover {
                         + " deleting either"));
   }
 
-  private boolean isNewUntouched() throws StorageSystemException {
+  private boolean isNewUntouched() throws StorageException {
     var targetState = run.readTarget();
     var volume = arrived(targetState);
     var system = run.target().system();
@@ -420,11 +416,11 @@ public final class MigrationCutover {
     }
   }
 
-  private Volume arrived(SnapshotCopyTarget targetState) throws StorageSystemException {
+  private Volume arrived(SnapshotCopyTarget targetState) throws StorageException {
     return migration
         .arrivedIn(targetState)
         .orElseThrow(() ->
-            new StorageSystemException.Refused(
+            new StorageException.Refused(
                 ("%s; the old volume may be out of date, so it is not transferred again;"
                         + " cancel the migration, which keeps the old volume")
                     .formatted(run.goneSince())));

@@ -4,8 +4,8 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.Timeline;
 import java.time.Instant;
 import java.util.Set;
@@ -22,9 +22,9 @@ public record MigrationLag(
 
   /// Measures the lag without changing anything.
   ///
-  /// @throws StorageSystemException if a host cannot be queried
+  /// @throws StorageException if a host cannot be queried
   public static MigrationLag of(VolumeMigration migration, ManagedHost source, ManagedHost target)
-      throws StorageSystemException {
+      throws StorageException {
     var here = source.system().basicInventory();
     var there = SnapshotCopyTarget.on(target, migration.copies().pool());
     var policy = ResolvedPolicy.of(migration.policy());

@@ -2,8 +2,8 @@ package io.lumeo.agent.migration;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -43,7 +43,7 @@ public final class MigrationLocks implements AutoCloseable {
 
   /// Whether a cancel is waiting for the other locks.
   static boolean isCancelWaiting(JobRunContext context, VolumeMigration migration)
-      throws StorageSystemException {
+      throws StorageException {
     try (var probe = new MigrationLocks(context.configuration())) {
       return !probe.add(ofCancelling(migration));
     }
@@ -58,9 +58,9 @@ public final class MigrationLocks implements AutoCloseable {
   /// one.
   ///
   /// @return empty if the run must be skipped
-  /// @throws StorageSystemException if the lock file cannot be used
+  /// @throws StorageException if the lock file cannot be used
   public static Optional<MigrationLocks> forRun(JobRunContext context, ResolvedPolicy policy)
-      throws StorageSystemException {
+      throws StorageException {
     var own = VolumeMigration.of(policy.settings());
     if (own.isPresent() && own.get().source().host().matches(context.name())) {
       return tryAcquire(context, own.get(), ofSnapshots(own.get()));
@@ -75,12 +75,12 @@ public final class MigrationLocks implements AutoCloseable {
 
   /// Acquires the lock for a manual run.
   ///
-  /// @throws StorageSystemException if the lock is held or its file cannot be used
+  /// @throws StorageException if the lock is held or its file cannot be used
   public static MigrationLocks forManualRun(JobRunContext context, ResolvedPolicy policy)
-      throws StorageSystemException {
+      throws StorageException {
     return forRun(context, policy)
         .orElseThrow(() ->
-            new StorageSystemException.Busy(
+            new StorageException.Busy(
                 "the migration of policy '%s' is locked by another operation; try again later"
                     .formatted(policy.id())));
   }
@@ -88,9 +88,9 @@ public final class MigrationLocks implements AutoCloseable {
   /// Tries to acquire one lock for a run, which may have been planned before the migration ended.
   ///
   /// @return empty if the lock is held or the migration has ended
-  /// @throws StorageSystemException if the lock file cannot be used
+  /// @throws StorageException if the lock file cannot be used
   public static Optional<MigrationLocks> tryAcquire(
-      JobRunContext context, VolumeMigration migration, String name) throws StorageSystemException {
+      JobRunContext context, VolumeMigration migration, String name) throws StorageException {
     var taken = new MigrationLocks(context.configuration());
     if (!taken.add(name)) {
       return Optional.empty();
@@ -105,14 +105,14 @@ public final class MigrationLocks implements AutoCloseable {
   }
 
   /// Takes one more, if it is free.
-  boolean add(String name) throws StorageSystemException {
+  boolean add(String name) throws StorageException {
     var lock = locks.tryAcquire(name, name);
     lock.ifPresent(held::push);
     return lock.isPresent();
   }
 
   /// Deletes the files of a migration that has ended.
-  void deleteLockFiles(VolumeMigration ended) throws StorageSystemException {
+  void deleteLockFiles(VolumeMigration ended) throws StorageException {
     for (var name : all(ended)) {
       locks.delete(name);
     }
@@ -120,7 +120,7 @@ public final class MigrationLocks implements AutoCloseable {
   }
 
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     if (!held.isEmpty()) {
       try {
         held.pop().close();

@@ -14,6 +14,8 @@ import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyResult;
@@ -21,8 +23,6 @@ import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
@@ -53,24 +53,24 @@ public record MigrationRun(
 
   /// Checks that the migration can finish, without changing anything.
   ///
-  /// @throws StorageSystemException if it cannot
+  /// @throws StorageException if it cannot
   /// @throws IOException if the audit log cannot be written
-  public void check() throws StorageSystemException, IOException {
+  public void check() throws IOException {
     check(readSource(), readTarget());
   }
 
-  void check(Inventory here, SnapshotCopyTarget there) throws StorageSystemException, IOException {
+  void check(Inventory here, SnapshotCopyTarget there) throws IOException {
     SnapshotCopyRun.checkReadable(context.host());
     SnapshotCopyRun.checkReadable(target);
     var volume = volume(here);
     if (volume.kind() != Volume.Kind.THIN) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "volume %s is not thin, so its changed blocks cannot be tracked; copy its files instead"
               .formatted(here.nameOf(volume)));
     }
     var first = migration.source().name().text();
     if (!volume.name().equals(first) && !migration.isFenced(here, volume)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "%s was renamed during its migration; rename it back to %s"
               .formatted(here.nameOf(volume), first));
     }
@@ -90,21 +90,21 @@ public record MigrationRun(
   }
 
   static void checkElsewhere(Inventory here, Volume volume, SnapshotCopyTarget there)
-      throws StorageSystemException.Refused {
+      throws StorageException.Refused {
     if (volume.pool().equals(there.pool().uuid())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "%s is already in that pool; choose another pool".formatted(here.nameOf(volume)));
     }
   }
 
   /// Takes a snapshot, as a run of the policy does.
   ///
-  /// @throws StorageSystemException if the snapshot cannot be created
-  public Volume snapshot() throws StorageSystemException {
+  /// @throws StorageException if the snapshot cannot be created
+  public Volume snapshot() throws StorageException {
     return snapshot(readSource());
   }
 
-  Volume snapshot(Inventory here) throws StorageSystemException {
+  Volume snapshot(Inventory here) throws StorageException {
     var volume = volume(here);
     var run = new PolicyRunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
     var tags = SnapshotTags.of(run, volume.uuid(), new TreeSet<>());
@@ -115,10 +115,9 @@ public record MigrationRun(
   /// Resumes any interrupted copy, then takes a snapshot and transfers it.
   ///
   /// @return the last copy, with the total bytes transferred
-  /// @throws StorageSystemException if a snapshot or transfer fails
+  /// @throws StorageException if a snapshot or transfer fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotCopyResult catchUp(ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+  public SnapshotCopyResult catchUp(ProgressMonitor progress) throws IOException {
     long resumed = 0;
     var here = readSource();
     var there = readTarget();
@@ -143,7 +142,7 @@ public record MigrationRun(
   /// The inventories only supply names; the copier reads its own.
   private SnapshotCopyResult transfer(
       Volume snapshot, Inventory here, SnapshotCopyTarget there, ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
     var job =
@@ -162,11 +161,11 @@ public record MigrationRun(
   /// copies. A new volume that may be in use stays, and so does the fence then.
   ///
   /// @return what stays behind, in sentences
-  /// @throws StorageSystemException if a step fails, or the volume is fenced and the target is
+  /// @throws StorageException if a step fails, or the volume is fenced and the target is
   ///   unreachable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public List<String> cancel() throws StorageSystemException, IOException, InterruptedException {
+  public List<String> cancel() throws IOException, InterruptedException {
     return recorded(
         "migration.cancel",
         () -> {
@@ -175,7 +174,7 @@ public record MigrationRun(
           SnapshotCopyTarget there;
           try {
             there = recoverTarget();
-          } catch (StorageSystemException failure) {
+          } catch (StorageException failure) {
             return cancelWithoutTarget(fenced, failure);
           }
           var left = new ArrayList<String>();
@@ -201,10 +200,10 @@ public record MigrationRun(
         });
   }
 
-  private List<String> cancelWithoutTarget(Optional<Volume> fenced, StorageSystemException failure)
-      throws StorageSystemException {
+  private List<String> cancelWithoutTarget(Optional<Volume> fenced, StorageException failure)
+      throws StorageException {
     if (fenced.isPresent()) {
-      throw new StorageSystemException.Unreachable(
+      throw new StorageException.Unavailable(
           ("%s; the new volume may be in use on the target. If it is not, rename %s and"
                   + " cancel again")
               .formatted(failure.getMessage(), fenced.get().name()),
@@ -228,11 +227,11 @@ public record MigrationRun(
         .formatted(migration.source().name(), migration.destination());
   }
 
-  Inventory readSource() throws StorageSystemException {
+  Inventory readSource() throws StorageException {
     return context.system().basicInventory();
   }
 
-  SnapshotCopyTarget readTarget() throws StorageSystemException {
+  SnapshotCopyTarget readTarget() throws StorageException {
     return SnapshotCopyTarget.on(target, migration.copies().pool());
   }
 
@@ -261,7 +260,7 @@ public record MigrationRun(
   /// Takes a read-only snapshot under the wanted name, or a similar one.
   Volume snapshot(
       ManagedHost host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     var name =
         new SnapshotCopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change =
@@ -276,7 +275,7 @@ public record MigrationRun(
   }
 
   /// Applies a change and returns the volume that it created from the one with UUID `from`.
-  Volume create(ManagedHost host, Change change, String from) throws StorageSystemException {
+  Volume create(ManagedHost host, Change change, String from) throws StorageException {
     var touched = copyRun().applier().applyOrThrow(host.system(), change).volumes();
     return host.system().basicInventory().volumes().stream()
         .filter(made -> touched.contains(made.uuid()) && !made.uuid().equals(from))
@@ -286,21 +285,21 @@ public record MigrationRun(
                 "the new volume on %s no longer exists; try again".formatted(host.name())));
   }
 
-  void apply(ManagedHost host, Change change) throws StorageSystemException {
+  void apply(ManagedHost host, Change change) throws StorageException {
     copyRun().applier().applyOrThrow(host.system(), change);
   }
 
   /// Applies a change, unless the system does not support it.
-  void applyIfSupported(ManagedHost host, Change change) throws StorageSystemException {
+  void applyIfSupported(ManagedHost host, Change change) throws StorageException {
     try {
       apply(host, change);
-    } catch (StorageSystemException.Unsupported _) {
+    } catch (StorageException.Unsupported _) {
       // Its volumes have no such state.
     }
   }
 
   /// Makes the new volume usable, also after a boot.
-  void activate(Volume arrived) throws StorageSystemException {
+  void activate(Volume arrived) throws StorageException {
     applyIfSupported(target, new Change.Activate(arrived.uuid(), true));
     applyIfSupported(
         target, new Change.Maintain(arrived.uuid(), Change.MaintenanceTask.AUTOACTIVATE));
@@ -310,7 +309,7 @@ public record MigrationRun(
   /// use again, or give a stale draft its name.
   ///
   /// @return the host afterwards
-  Inventory recover(ManagedHost host) throws StorageSystemException {
+  Inventory recover(ManagedHost host) throws StorageException {
     var seen = host.system().basicInventory();
     for (var unfinished : host.system().unfinishedPlans(seen)) {
       var inventory = seen;
@@ -340,17 +339,17 @@ public record MigrationRun(
     return seen;
   }
 
-  SnapshotCopyTarget recoverTarget() throws StorageSystemException {
+  SnapshotCopyTarget recoverTarget() throws StorageException {
     return SnapshotCopyTarget.in(target, recover(target), migration.copies().pool());
   }
 
   /// Gives the old volume the [tag][VolumeMigration#departureTag] that precedes the commit.
-  void markDeparture() throws StorageSystemException {
+  void markDeparture() throws StorageException {
     var tag = new TreeSet<>(List.of(migration.departureTag()));
     apply(context.host(), new Change.SetTags(migration.settings().volume(), tag, new TreeSet<>()));
   }
 
-  private void unmarkDeparture(Inventory here) throws StorageSystemException {
+  private void unmarkDeparture(Inventory here) throws StorageException {
     if (migration.isDeparting(here)) {
       var tag = new TreeSet<>(List.of(migration.departureTag()));
       apply(
@@ -359,7 +358,7 @@ public record MigrationRun(
   }
 
   /// The name comes last, so that an interruption leaves it fenced.
-  void unfence() throws StorageSystemException {
+  void unfence() throws StorageException {
     var here = readSource();
     unmarkDeparture(here);
     var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
@@ -373,7 +372,7 @@ public record MigrationRun(
   /// Deletes the objects left by a cutover that ended before the new volume got its final name.
   ///
   /// @return messages describing the objects that remain
-  List<String> deleteDrafts() throws StorageSystemException {
+  List<String> deleteDrafts() throws StorageException {
     var here = readSource();
     unmarkDeparture(here);
     var there = readTarget();
@@ -388,7 +387,7 @@ public record MigrationRun(
   /// Deletes the policy's snapshots on the source and the target.
   ///
   /// @return messages describing the objects that remain
-  List<String> deleteSnapshotsAndCopies(SnapshotCopyTarget there) throws StorageSystemException {
+  List<String> deleteSnapshotsAndCopies(SnapshotCopyTarget there) throws StorageException {
     var left =
         new ArrayList<>(
             delete(target, there.inventory(), one -> isOf(migration.copies().id(), one)));
@@ -404,14 +403,14 @@ public record MigrationRun(
   }
 
   private List<String> delete(ManagedHost host, Predicate<Volume> unwanted)
-      throws StorageSystemException {
+      throws StorageException {
     return delete(host, host.system().basicInventory(), unwanted);
   }
 
   /// Deletes newest first, since each may depend on the previous one. Volumes that are in use or
   /// have other holds are kept.
   private List<String> delete(ManagedHost host, Inventory seen, Predicate<Volume> unwanted)
-      throws StorageSystemException {
+      throws StorageException {
     var hold = new TreeSet<>(List.of(VolumeTags.hold(migration.copies().id())));
     var left = new ArrayList<String>();
     var volumes =
@@ -426,10 +425,10 @@ public record MigrationRun(
         }
         if (SnapshotTags.isModified(volume)) {
           apply(host, RetentionRun.release(volume));
-          throw new StorageSystemException.Refused("it was renamed or made writable");
+          throw new StorageException.Refused("it was renamed or made writable");
         }
         apply(host, new Change.Delete(volume.uuid()));
-      } catch (StorageSystemException.Refused | StorageSystemException.Busy kept) {
+      } catch (StorageException.Refused | StorageException.Busy kept) {
         left.add("%s stays on %s: %s".formatted(volume.name(), host.name(), kept.getMessage()));
       } catch (NotFound _) {
         // The agent has emptied the trash meanwhile.
@@ -445,12 +444,11 @@ public record MigrationRun(
   /// Work on a migration.
   @FunctionalInterface
   interface Work<T> {
-    T run() throws StorageSystemException, IOException, InterruptedException;
+    T run() throws IOException, InterruptedException;
   }
 
   /// Runs it between an intent and an outcome in the audit record.
-  <T> T recorded(String verb, Work<T> work)
-      throws StorageSystemException, IOException, InterruptedException {
+  <T> T recorded(String verb, Work<T> work) throws IOException, InterruptedException {
     var recorder = context.state().recorder();
     var targets = List.of(migration.settings().volume());
     var intent =
@@ -461,9 +459,9 @@ public record MigrationRun(
     T done;
     try {
       done = work.run();
-    } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
+    } catch (IOException | InterruptedException | RuntimeException e) {
       var result =
-          e instanceof StorageSystemException failure
+          e instanceof StorageException failure
               ? JobActionResult.notStarted(failure).auditResult()
               : AuditResult.FAILED;
       pending.end(List.of(recorder.line(intent, result, reason + "; " + e.getMessage())));

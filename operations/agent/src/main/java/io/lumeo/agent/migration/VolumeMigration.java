@@ -1,6 +1,8 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
@@ -10,8 +12,6 @@ import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -52,15 +52,15 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
 
   /// Checks that a volume is not the target of an unfinished migration.
   ///
-  /// @throws StorageSystemException if it is
+  /// @throws StorageException if it is
   public static void checkArrivalFinished(Configuration configuration, Volume volume)
-      throws StorageSystemException {
+      throws StorageException {
     for (var bringing : allOf(configuration)) {
       if (volume.tags().contains(bringing.tag())) {
         var host = bringing.sourceHost(configuration);
         var system =
             host.location().selectingDirectory().map(StorageAddress::systemOf).orElse(host.name());
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "the previous migration of volume %s is not finished".formatted(volume.name()),
             RemedyAction.FINISH_MIGRATION
                 .of(system + ":" + bringing.id())

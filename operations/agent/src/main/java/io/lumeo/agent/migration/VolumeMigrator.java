@@ -6,6 +6,7 @@ import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
@@ -17,7 +18,6 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.SectorSizes;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -52,33 +52,32 @@ public record VolumeMigrator(
     /// Edits the current configuration and waits until a running agent has loaded it.
     ///
     /// @param verb for the history: `add`
-    /// @throws StorageSystemException if the edit is rejected
+    /// @throws StorageException if the edit is rejected
     /// @throws IOException if the configuration or state cannot be accessed
-    void edit(String verb, String policy, Edit edit) throws StorageSystemException, IOException;
+    void edit(String verb, String policy, Edit edit) throws IOException;
 
     /// Checks that [#edit] could write these files.
     ///
-    /// @throws StorageSystemException if it could not
+    /// @throws StorageException if it could not
     /// @throws IOException if the configuration or state cannot be accessed
-    void checkWritable(List<ConfigSourceFile> sources) throws StorageSystemException, IOException;
+    void checkWritable(List<ConfigSourceFile> sources) throws IOException;
 
     /// Opens a host without contacting it.
     ///
-    /// @throws StorageSystemException if the host cannot be opened
+    /// @throws StorageException if the host cannot be opened
     /// @throws IOException if the configuration or state cannot be accessed
-    ManagedHost open(Configuration configuration, HostSettings host)
-        throws StorageSystemException, IOException;
+    ManagedHost open(Configuration configuration, HostSettings host) throws IOException;
 
     /// The owner's guards of both hosts.
     AdmissionCheck guards(Endpoints endpoints);
 
     /// Runs audited work in the context of the source host.
     ///
-    /// @throws StorageSystemException if the work fails
+    /// @throws StorageException if the work fails
     /// @throws IOException if the configuration or state cannot be accessed
     /// @throws InterruptedException if the thread is interrupted
     <T> T within(Endpoints endpoints, Work<JobRunContext, T> work)
-        throws StorageSystemException, IOException, InterruptedException;
+        throws IOException, InterruptedException;
 
     /// Called when waiting for a lock starts.
     default void waiting() {}
@@ -89,8 +88,8 @@ public record VolumeMigrator(
   public interface Edit {
     /// Returns the edited files.
     ///
-    /// @throws StorageSystemException if the edit is invalid
-    List<ConfigSourceFile> of(PolicyEditor editor) throws StorageSystemException;
+    /// @throws StorageException if the edit is invalid
+    List<ConfigSourceFile> of(PolicyEditor editor) throws StorageException;
   }
 
   /// Work with something that is open meanwhile.
@@ -98,10 +97,10 @@ public record VolumeMigrator(
   public interface Work<S, T> {
     /// Runs the work.
     ///
-    /// @throws StorageSystemException if a storage operation fails
+    /// @throws StorageException if a storage operation fails
     /// @throws IOException if the configuration or state cannot be accessed
     /// @throws InterruptedException if the thread is interrupted
-    T with(S open) throws StorageSystemException, IOException, InterruptedException;
+    T with(S open) throws IOException, InterruptedException;
   }
 
   /// A migration with its two hosts.
@@ -112,11 +111,11 @@ public record VolumeMigrator(
       ManagedHost target) {
     /// Opens both hosts without contacting them.
     ///
-    /// @throws StorageSystemException if a host is unknown or cannot be opened
+    /// @throws StorageException if a host is unknown or cannot be opened
     /// @throws IOException if the configuration or state cannot be accessed
     public static Endpoints of(
         Environment environment, Configuration configuration, VolumeMigration migration)
-        throws StorageSystemException, IOException {
+        throws IOException {
       var from = migration.sourceHost(configuration);
       var to = migration.targetHost(configuration);
       var source = environment.open(configuration, from);
@@ -129,8 +128,8 @@ public record VolumeMigrator(
 
     /// Reads the status from both hosts.
     ///
-    /// @throws StorageSystemException if a host cannot be queried
-    public MigrationStatus status() throws StorageSystemException {
+    /// @throws StorageException if a host cannot be queried
+    public MigrationStatus status() throws StorageException {
       return MigrationStatus.of(migration, MigrationLag.of(migration, source, target));
     }
   }
@@ -149,7 +148,7 @@ public record VolumeMigrator(
   /// Validates a new migration without changing anything.
   ///
   /// @param names the resolver of the source host, under its configured name
-  /// @throws StorageSystemException if the migration could not finish
+  /// @throws StorageException if the migration could not finish
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public Proposal propose(
@@ -158,7 +157,7 @@ public record VolumeMigrator(
       Target target,
       String schedule,
       RandomGenerator random)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var editor = environment.editor();
     var moving = IncompleteCopyValidator.check(names.volume(volume));
     VolumeMigration.checkArrivalFinished(editor.configuration(), moving);
@@ -186,39 +185,38 @@ public record VolumeMigrator(
         });
   }
 
-  private static Configuration read(List<ConfigSourceFile> sources) throws StorageSystemException {
+  private static Configuration read(List<ConfigSourceFile> sources) throws StorageException {
     return switch (new ConfigurationReader().read(sources)) {
       case ConfigParseResult.Valid(var configuration) -> configuration;
       case ConfigParseResult.Invalid(var errors) ->
-          throw new StorageSystemException.InvalidArgument(
+          throw new StorageException.InvalidArgument(
               "invalid configuration: %s".formatted(errors.getFirst()));
     };
   }
 
   /// Checks that the policy can be added to the configuration.
   ///
-  /// @throws StorageSystemException if it cannot
+  /// @throws StorageException if it cannot
   /// @throws IOException if the configuration or state cannot be accessed
-  public void checkAddable(Proposal proposal) throws StorageSystemException, IOException {
+  public void checkAddable(Proposal proposal) throws IOException {
     environment.checkWritable(proposal.addition().of(environment.editor()));
   }
 
   /// Adds the migration's policy to the configuration.
   ///
-  /// @throws StorageSystemException if the edit is rejected
+  /// @throws StorageException if the edit is rejected
   /// @throws IOException if the configuration or state cannot be accessed
-  public Endpoints start(Proposal proposal) throws StorageSystemException, IOException {
+  public Endpoints start(Proposal proposal) throws IOException {
     environment.edit("add", proposal.endpoints().migration().id(), proposal.addition());
     return proposal.endpoints();
   }
 
   /// Takes a snapshot for the agent to transfer.
   ///
-  /// @throws StorageSystemException if the snapshot cannot be created
+  /// @throws StorageException if the snapshot cannot be created
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public void snapshot(Endpoints endpoints)
-      throws StorageSystemException, IOException, InterruptedException {
+  public void snapshot(Endpoints endpoints) throws IOException, InterruptedException {
     try (var _ = lock(endpoints, List.of(MigrationLocks.ofSnapshots(endpoints.migration())))) {
       var _ = run(endpoints, MigrationRun::snapshot);
     }
@@ -227,11 +225,10 @@ public record VolumeMigrator(
   /// Takes a snapshot and transfers it.
   ///
   /// @return the bytes transferred
-  /// @throws StorageSystemException if the snapshot or transfer fails
+  /// @throws StorageException if the snapshot or transfer fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public long catchUp(Endpoints endpoints)
-      throws StorageSystemException, IOException, InterruptedException {
+  public long catchUp(Endpoints endpoints) throws IOException, InterruptedException {
     try (var _ = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
       return run(endpoints, run -> run.catchUp(progress)).transferredBytes();
     }
@@ -240,11 +237,11 @@ public record VolumeMigrator(
   /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
-  /// @throws StorageSystemException if a precondition fails
+  /// @throws StorageException if a precondition fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public void validateFinish(Endpoints endpoints, boolean mayBeInUse)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     checkRemovable(endpoints.migration());
     run(
         endpoints,
@@ -257,8 +254,7 @@ public record VolumeMigrator(
   /// Moves the volume permanently with [MigrationCutover#finish], and removes the policy.
   ///
   /// @param stages receives each stage as it starts
-  /// @throws StorageSystemException.PartiallyApplied with the new address, if only the removal
-  ///   failed
+  /// @throws StorageException.PartiallyApplied with the new address, if only the removal failed
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public MigrationResult finish(
@@ -266,7 +262,7 @@ public record VolumeMigrator(
       Optional<CommandHook> stop,
       Duration timeout,
       Consumer<MigrationCutover.Stage> stages)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     try (var locks = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
       checkRemovable(endpoints.migration());
       var moved =
@@ -277,8 +273,8 @@ public record VolumeMigrator(
                   run -> new MigrationCutover(run, progress, stages).finish(stop, timeout)));
       try {
         remove(endpoints.migration(), locks);
-      } catch (StorageSystemException | IOException failure) {
-        throw new StorageSystemException.PartiallyApplied(
+      } catch (IOException failure) {
+        throw new StorageException.PartiallyApplied(
             ("the volume has moved to %s, but its policy could not be removed: %s; then"
                     + " finish the migration again")
                 .formatted(moved.volume(), failure.getMessage()),
@@ -292,11 +288,10 @@ public record VolumeMigrator(
   /// not fenced the volume yet aborts.
   ///
   /// @return messages about objects that remain
-  /// @throws StorageSystemException if the cleanup or removal fails
+  /// @throws StorageException if the cleanup or removal fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public List<String> cancel(Endpoints endpoints)
-      throws StorageSystemException, IOException, InterruptedException {
+  public List<String> cancel(Endpoints endpoints) throws IOException, InterruptedException {
     var migration = endpoints.migration();
     try (var _ = lock(endpoints, List.of(MigrationLocks.ofCancelling(migration)))) {
       checkRemovable(migration);
@@ -314,21 +309,20 @@ public record VolumeMigrator(
 
   /// Checks that the policy can be removed from the configuration.
   ///
-  /// @throws StorageSystemException if it cannot
+  /// @throws StorageException if it cannot
   /// @throws IOException if the configuration or state cannot be accessed
-  public void checkRemovable(VolumeMigration migration) throws StorageSystemException, IOException {
+  public void checkRemovable(VolumeMigration migration) throws IOException {
     environment.checkWritable(environment.editor().forceRemove(migration.id()));
   }
 
-  private void remove(VolumeMigration migration, MigrationLocks locks)
-      throws StorageSystemException, IOException {
+  private void remove(VolumeMigration migration, MigrationLocks locks) throws IOException {
     environment.edit("remove", migration.id(), editor -> editor.forceRemove(migration.id()));
     locks.deleteLockFiles(migration);
   }
 
-  /// @throws StorageSystemException.NotFound if the previous lock holder ended the migration
+  /// @throws StorageException.NotFound if the previous lock holder ended the migration
   private MigrationLocks lock(Endpoints endpoints, List<String> names)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var locks = new MigrationLocks(endpoints.configuration());
     try {
       for (var name : names) {
@@ -339,19 +333,18 @@ public record VolumeMigrator(
       var _ =
           VolumeMigration.withId(environment.editor().configuration(), endpoints.migration().id());
       return locks;
-    } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
+    } catch (IOException | InterruptedException | RuntimeException e) {
       locks.close();
       throw e;
     }
   }
 
   private void await(MigrationLocks locks, String name)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     environment.waiting();
     while (!locks.add(name)) {
       if (progress.isCancelled()) {
-        throw new StorageSystemException.Cancelled(
-            "cancelled while waiting; the volume has not moved");
+        throw new StorageException.Cancelled("cancelled while waiting; the volume has not moved");
       }
       time.newWakeup().await(POLL_INTERVAL);
     }
@@ -360,7 +353,7 @@ public record VolumeMigrator(
   /// The owner's limits judge the new volume beforehand, never halfway; what is mounted is not
   /// renamed.
   private <T> T run(Endpoints endpoints, Work<MigrationRun, T> work)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     AdmissionCheck guards =
         (system, change) ->
             change instanceof Change.CreateVolume || change instanceof Change.Rename

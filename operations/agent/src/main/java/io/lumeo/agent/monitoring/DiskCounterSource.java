@@ -1,9 +1,9 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.forecasts.DiskCounters;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -16,9 +16,8 @@ public interface DiskCounterSource {
   /// path; of a system without block devices of the kernel, none.
   ///
   /// @param inventoryAt when what is known of the host was read: a later one may mean other devices
-  /// @throws StorageSystemException if the host does not say
-  Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt)
-      throws StorageSystemException;
+  /// @throws StorageException if the host does not say
+  Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt) throws StorageException;
 
   /// The commands that reading them runs on the host.
   ///

@@ -2,12 +2,12 @@ package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.BlockDeviceMapping;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskCounters.DeviceEntry;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -33,7 +33,7 @@ final class DiskStatsReader implements DiskCounterSource {
 
   @Override
   public Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt)
-      throws StorageSystemException {
+      throws StorageException {
     var devices = host.blockDevices();
     return devices.isEmpty() ? Map.of() : ofVolumes(host, devices.get().reader(), inventoryAt);
   }
@@ -48,7 +48,7 @@ final class DiskStatsReader implements DiskCounterSource {
 
   private Map<String, DiskCounters> ofVolumes(
       ManagedHost host, BlockDeviceMapping.Reader reader, Instant inventoryAt)
-      throws StorageSystemException {
+      throws StorageException {
     var lines = statistics(host.commands());
     var numbers = lines.stream().map(DeviceEntry::device).collect(Collectors.toSet());
     var devices = known.get(host.name());
@@ -66,25 +66,24 @@ final class DiskStatsReader implements DiskCounterSource {
     return counters;
   }
 
-  private static List<DeviceEntry> statistics(CommandRunner commands)
-      throws StorageSystemException {
+  private static List<DeviceEntry> statistics(CommandRunner commands) throws StorageException {
     try {
       var result = commands.run(STATISTICS);
       if (!result.succeeded()) {
-        throw new StorageSystemException.CommandFailed(
+        throw new StorageException.CommandFailed(
             "%s on %s exited with status %d: %s"
                 .formatted(STATISTICS, commands.host(), result.exitCode(), result.errorLine()));
       }
       return result.stdout().lines().map(DiskCounters::parseDiskstats).toList();
     } catch (HostCommandException e) {
-      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()), e);
+      throw new StorageException.CommandFailed(String.valueOf(e.getMessage()), e);
     } catch (IllegalArgumentException e) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "/proc/diskstats of %s is not as expected: %s".formatted(commands.host(), e.getMessage()),
           e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StorageSystemException.Cancelled(
+      throw new StorageException.Cancelled(
           "%s on %s was interrupted".formatted(STATISTICS, commands.host()));
     }
   }

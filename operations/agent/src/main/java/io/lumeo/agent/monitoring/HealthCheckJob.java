@@ -10,6 +10,7 @@ import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.IsolatedTaskRunner;
 import io.lumeo.configuration.Configuration;
@@ -18,7 +19,6 @@ import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
@@ -135,7 +135,7 @@ final class HealthCheckJob implements PeriodicJob {
       if (!problems(before == null ? List.of() : before).containsAll(problems(seen))) {
         due.put(host.name(), now.plus(RECHECK_INTERVAL));
       }
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       // Earlier results stay; the polls report that the host is unreachable.
       LOG.log(
           System.Logger.Level.WARNING,
@@ -145,7 +145,7 @@ final class HealthCheckJob implements PeriodicJob {
     }
   }
 
-  private List<MetricSample> diagnose(ManagedHost host) throws StorageSystemException {
+  private List<MetricSample> diagnose(ManagedHost host) throws StorageException {
     var current = configuration.get();
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, current));
     var inventory = diagnosis.inventory();

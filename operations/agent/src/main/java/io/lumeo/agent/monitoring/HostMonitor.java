@@ -2,6 +2,7 @@ package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.CapacityUsage;
+import io.lumeo.block.StorageException;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.DiskLoadSample;
 import io.lumeo.forecasts.DiskRates;
@@ -11,7 +12,6 @@ import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
@@ -99,7 +99,7 @@ final class HostMonitor {
     ioProblem = "";
     try {
       return rates(seen);
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       // The rest of the poll is still valid; the problem goes into the report.
       ioProblem = String.valueOf(e.getMessage());
       loads.clear();
@@ -174,7 +174,7 @@ final class HostMonitor {
     return !at.isAfter(now.minus(WINDOW)) || at.isAfter(now);
   }
 
-  private Optional<MetricsPoll> rates(PollResult.Success seen) throws StorageSystemException {
+  private Optional<MetricsPoll> rates(PollResult.Success seen) throws StorageException {
     var earlier = counters;
     var elapsed = Duration.between(countedAt, seen.at());
     if (earlier != null

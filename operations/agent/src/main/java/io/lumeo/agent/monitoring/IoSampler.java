@@ -1,9 +1,9 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.iostat.JobIoMeter;
@@ -27,8 +27,8 @@ public final class IoSampler {
 
   /// Reads the counters.
   ///
-  /// @throws StorageSystemException if the host does not answer
-  public IoSample read(ManagedHost host, Inventory inventory) throws StorageSystemException {
+  /// @throws StorageException if the host does not answer
+  public IoSample read(ManagedHost host, Inventory inventory) throws StorageException {
     return ofKernel(kernel.read(host, inventory.takenAt()), inventory)
         .plus(host.system().ioCounters(inventory))
         .plus(JobIoMeter.running());

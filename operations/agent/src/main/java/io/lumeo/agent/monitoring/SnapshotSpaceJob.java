@@ -3,9 +3,9 @@ package io.lumeo.agent.monitoring;
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ public final class SnapshotSpaceJob implements PeriodicJob, AutoCloseable {
               ProgressMonitor.none(),
               warning -> LOG.log(System.Logger.Level.DEBUG, warning));
       new ExclusiveSizeCache(counts, ending).write(state.get(), pool.uuid());
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       // Lists and forecasts go on with the older count, and lists show its age.
       LOG.log(
           System.Logger.Level.DEBUG,
@@ -86,7 +86,7 @@ public final class SnapshotSpaceJob implements PeriodicJob, AutoCloseable {
   }
 
   private static Map<String, Long> countVolumes(PollResult.Success host, Pool pool)
-      throws StorageSystemException {
+      throws StorageException {
     var volumes =
         host.inventory().volumes().stream()
             .filter(volume -> volume.pool().equals(pool.uuid()) && !volume.isSnapshot())

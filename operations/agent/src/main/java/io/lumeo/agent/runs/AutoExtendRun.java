@@ -13,13 +13,13 @@ import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.AutoExtendDecision;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -149,7 +149,7 @@ public final class AutoExtendRun {
       try {
         current = context.system().inventory();
         found = reload(item, current);
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         if (report.mayHaveChanged()) {
           report.add(item.name(), new JobActionResult.Failed(failure.getMessage(), false));
           return;
@@ -323,7 +323,7 @@ public final class AutoExtendRun {
         if (created.result() != JobRunRecord.Result.DONE) {
           context.report(ProblemCode.SNAPSHOT_RUN_FAILED, policy.id(), created.detail());
         }
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         report.add(item.name(), new JobActionResult.Failed(failure));
         context.report(ProblemCode.SNAPSHOT_RUN_FAILED, policy.id(), failure.getMessage());
       }
@@ -353,7 +353,7 @@ public final class AutoExtendRun {
           && reload(item, context.system().inventory())
               .filter(it -> it.facts().sizeBytes() > item.facts().sizeBytes())
               .isPresent();
-    } catch (StorageSystemException unknown) {
+    } catch (StorageException unknown) {
       return false; // the attempt's own error is reported
     }
   }
@@ -364,7 +364,7 @@ public final class AutoExtendRun {
       return reload(item, context.system().inventory())
           .filter(it -> it.facts().usage().sizeBytes() <= item.facts().usage().sizeBytes())
           .isPresent();
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       report.add(item.name(), new JobActionResult.Failed(failure.getMessage(), false));
       return false;
     }
@@ -388,7 +388,7 @@ public final class AutoExtendRun {
     try {
       return wasFilled(item)
           || context.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
-    } catch (StorageSystemException unknown) {
+    } catch (StorageException unknown) {
       return false; // the attempt to grow it reports and audits the error
     }
   }
@@ -439,7 +439,7 @@ public final class AutoExtendRun {
       if (reload.isPresent() && reload.get().decide(now) instanceof AutoExtendDecision.Grow grow) {
         extend(reload.get(), grow);
       }
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       report.add(item.name(), new JobActionResult.Failed(failure.getMessage(), false));
     }
   }
@@ -569,7 +569,7 @@ public final class AutoExtendRun {
         halfGrown.remove(item.name());
         return true;
       }
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       context.report(
           EXTENSION_FAILED, item.name(), "%s, and %s".formatted(reason, failure.getMessage()));
     }

@@ -1,5 +1,7 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.backup.BackupGroup;
@@ -12,8 +14,6 @@ import io.lumeo.policies.RetentionPlan;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
@@ -42,7 +42,7 @@ record BackupBacklog(BackupDestination destination) {
   /// Releases the holds that are not needed, without contacting the repository.
   ///
   /// @return the snapshots that still wait, oldest first
-  List<Volume> releaseUnneeded(Inventory inventory) throws StorageSystemException {
+  List<Volume> releaseUnneeded(Inventory inventory) throws StorageException {
     var waiting = new ArrayList<Volume>();
     // A snapshot that is not due yet must not displace one that is.
     for (var group :
@@ -81,9 +81,9 @@ record BackupBacklog(BackupDestination destination) {
   /// Backs up snapshots. One that fails does not keep the others from being tried.
   ///
   /// @param onDone receives the name of each snapshot that is backed up or expired, and a summary
-  /// @throws StorageSystemException the first failure
+  /// @throws StorageException the first failure
   void backUp(Inventory inventory, List<Volume> due, BiConsumer<String, String> onDone)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var histories =
         due.stream()
             .map(snapshot -> VolumeBackup.historyOf(inventory, snapshot))
@@ -91,19 +91,19 @@ record BackupBacklog(BackupDestination destination) {
     List<VolumeBackup> existing;
     try {
       existing = expirable(histories);
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       if (!due.isEmpty() && !(failure instanceof Cancelled)) {
         destination.run().recordFailure(destination.context().host(), settings().id(), failure);
       }
       throw failure;
     }
-    var failures = new ArrayList<StorageSystemException>();
+    var failures = new ArrayList<StorageException>();
     for (var snapshot : releaseUnwanted(inventory, due, existing)) {
       try {
         backUp(snapshot.uuid(), onDone);
-      } catch (Cancelled | StorageSystemException.Unreachable stop) {
+      } catch (Cancelled | StorageException.Unavailable stop) {
         throw stop;
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         failures.add(failure);
       }
     }
@@ -118,7 +118,7 @@ record BackupBacklog(BackupDestination destination) {
 
   /// Reports the snapshots that another process backed up between two inventories.
   void reportBackedUpBetween(Inventory before, Inventory after, BiConsumer<String, String> onDone)
-      throws StorageSystemException {
+      throws StorageException {
     Predicate<Volume> isReleased =
         snapshot -> !snapshot.tags().contains(VolumeTags.hold(settings().id()));
     var repository = destination.repository().name();
@@ -138,7 +138,7 @@ record BackupBacklog(BackupDestination destination) {
 
   /// A damaged backup must not take the place of a good one, so it stays until it is repaired or
   /// forgotten.
-  private List<VolumeBackup> expirable(Set<String> histories) throws StorageSystemException {
+  private List<VolumeBackup> expirable(Set<String> histories) throws StorageException {
     var catalog = BackupDestination.catalog(destination.context()).read();
     return destination.backups(backup ->
         histories.contains(backup.history())
@@ -146,8 +146,7 @@ record BackupBacklog(BackupDestination destination) {
             && !catalog.isDamaged(backup.id()));
   }
 
-  private void backUp(String uuid, BiConsumer<String, String> onDone)
-      throws StorageSystemException, IOException {
+  private void backUp(String uuid, BiConsumer<String, String> onDone) throws IOException {
     var context = destination.context();
     var inventory = context.system().basicInventory();
     var snapshot = inventory.volume(uuid).orElse(null);
@@ -198,7 +197,7 @@ record BackupBacklog(BackupDestination destination) {
   }
 
   /// The snapshot's own hold goes last, so that an interruption repeats these steps.
-  private void moveBase(Inventory inventory, Volume snapshot) throws StorageSystemException {
+  private void moveBase(Inventory inventory, Volume snapshot) throws StorageException {
     var base = List.of(settings().baseHold());
     boolean isLatest = true;
     for (var other : held(inventory, settings().baseHold()).toList()) {
@@ -217,7 +216,7 @@ record BackupBacklog(BackupDestination destination) {
   /// Returns the others. A snapshot that has a backup is uploaded again, which repairs that.
   private List<Volume> releaseUnwanted(
       Inventory inventory, List<Volume> snapshots, List<VolumeBackup> backups)
-      throws StorageSystemException {
+      throws StorageException {
     var candidates = new HashMap<String, RetentionCandidate>();
     backups.forEach(backup ->
         candidates.put(
@@ -272,7 +271,7 @@ record BackupBacklog(BackupDestination destination) {
   }
 
   /// Complete groups are a series of their own, in which no incomplete one can displace them.
-  private Set<BackupGroup> keptGroups() throws StorageSystemException {
+  private Set<BackupGroup> keptGroups() throws StorageException {
     var catalog = BackupDestination.catalog(destination.context()).read();
     var groups =
         BackupGroup.completeIn(destination.backups(backup -> !catalog.isDamaged(backup.id())));
@@ -282,8 +281,7 @@ record BackupBacklog(BackupDestination destination) {
     return kept;
   }
 
-  private List<VolumeBackup> expire(List<VolumeBackup> backups)
-      throws StorageSystemException, IOException {
+  private List<VolumeBackup> expire(List<VolumeBackup> backups) throws IOException {
     var expired = new ArrayList<>(deletions(backups, VolumeBackup::history));
     if (expired.stream().anyMatch(backup -> backup.group() != null)) {
       var kept = keptGroups();

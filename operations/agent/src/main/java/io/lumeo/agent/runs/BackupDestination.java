@@ -6,13 +6,13 @@ import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.backup.UnownedBackups;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.ThreadLivenessTracker;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -78,7 +78,7 @@ final class BackupDestination implements AutoCloseable {
   }
 
   /// Never creates the repository: an empty directory may be a disk that is not mounted.
-  RepositorySession session() throws StorageSystemException {
+  RepositorySession session() throws StorageException {
     if (session == null) {
       catalog(context).read().pending().checkPolicy(policy.id());
       session =
@@ -94,12 +94,12 @@ final class BackupDestination implements AutoCloseable {
     return session;
   }
 
-  ResticRepository repository() throws StorageSystemException {
+  ResticRepository repository() throws StorageException {
     return session().repository();
   }
 
   /// Excludes the agent and a manual run from each other; empty if the other one is uploading.
-  Optional<PoolLockManager.HeldLock> tryLock() throws StorageSystemException {
+  Optional<PoolLockManager.HeldLock> tryLock() throws StorageException {
     return new PoolLockManager(context.configuration().state())
         .tryAcquire(
             "backup-%s-%s".formatted(context.name(), settings.id()),
@@ -109,7 +109,7 @@ final class BackupDestination implements AutoCloseable {
   /// Updates the volumes' tags from the repository.
   ///
   /// @return a warning if another installation has backed up the same volumes
-  Optional<String> reconcile() throws StorageSystemException {
+  Optional<String> reconcile() throws StorageException {
     var open = session();
     var listing = open.list();
     new LastBackupRecorder(context.host(), run().audit().applier()).update(open, listing);
@@ -123,7 +123,7 @@ final class BackupDestination implements AutoCloseable {
   }
 
   /// The backups of this policy that this installation wrote, adopted or inherited.
-  List<VolumeBackup> backups(Predicate<VolumeBackup> filter) throws StorageSystemException {
+  List<VolumeBackup> backups(Predicate<VolumeBackup> filter) throws StorageException {
     var listing = session().list();
     var catalog = catalog(context).read();
     return listing
@@ -139,7 +139,7 @@ final class BackupDestination implements AutoCloseable {
 
   /// Adds and removes holds of a snapshot.
   void changeHolds(Volume snapshot, List<String> added, List<String> removed)
-      throws StorageSystemException {
+      throws StorageException {
     var add = added.stream().map(VolumeTags::hold).collect(Collectors.toCollection(TreeSet::new));
     var remove =
         removed.stream().map(VolumeTags::hold).collect(Collectors.toCollection(TreeSet::new));

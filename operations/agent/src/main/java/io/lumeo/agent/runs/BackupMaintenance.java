@@ -1,6 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.copies.backup.BackupImage;
@@ -11,8 +13,6 @@ import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.copies.restic.RepositoryPruner;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -32,7 +32,7 @@ record BackupMaintenance(
   ///
   /// @param round the number of earlier verifications, which selects the sample
   /// @throws Damaged if a backup is damaged
-  String verify(long round) throws StorageSystemException, IOException {
+  String verify(long round) throws IOException {
     var context = destination.context();
     var settings = destination.settings();
     var inventory = context.system().basicInventory();
@@ -78,7 +78,7 @@ record BackupMaintenance(
             HumanFormat.bytes(report.readBytes()));
   }
 
-  String prune() throws StorageSystemException {
+  String prune() throws StorageException {
     return HumanFormat.bytes(
             RepositoryPruner.prune(destination.repository(), destination.progress()).freedBytes())
         + " freed";
@@ -87,7 +87,7 @@ record BackupMaintenance(
   /// Restores the latest backup of one volume into a temporary volume.
   ///
   /// @param round the number of earlier drills, which selects the volume
-  String drill(BackupSettings.DrillSettings drill, long round) throws StorageSystemException {
+  String drill(BackupSettings.DrillSettings drill, long round) throws StorageException {
     var context = destination.context();
     var selected = destination.histories(context.system().basicInventory());
     var histories =
@@ -95,7 +95,7 @@ record BackupMaintenance(
             destination.backups(one -> selected.contains(one.history())).stream()
                 .collect(Collectors.groupingBy(VolumeBackup::history)));
     if (histories.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "%s no longer has a backup of the policy's volumes; check that it is the right repository"
               .formatted(destination.repository().name()));
     }
@@ -109,7 +109,7 @@ record BackupMaintenance(
             : hosts
                 .apply(drill.to().get())
                 .orElseThrow(() ->
-                    new StorageSystemException.Unreachable(
+                    new StorageException.Unavailable(
                         "system %s is not managed yet".formatted(drill.to().get())));
     SnapshotCopyRun.checkReadable(host);
     var applier = destination.run().audit().applier();

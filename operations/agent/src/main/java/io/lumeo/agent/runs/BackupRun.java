@@ -5,6 +5,7 @@ import io.lumeo.agent.backup.RecoveryManifestBuilder;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
@@ -17,7 +18,6 @@ import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.iostat.JobIoMeter;
 import java.io.IOException;
@@ -35,7 +35,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
   /// Backs up a snapshot.
   ///
   /// @param inventory the host's inventory, which contains the snapshot
-  /// @throws StorageSystemException if the backup fails; the next attempt resumes it
+  /// @throws StorageException if the backup fails; the next attempt resumes it
   /// @throws IOException if the audit log cannot be written
   public SnapshotUploader.UploadResult create(
       ManagedHost host,
@@ -44,7 +44,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
       RepositorySession session,
       SnapshotUploader.UploadOptions options,
       ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var repository = session.repository();
     var name = inventory.distinctNameOf(snapshot);
     return audit.recorded(
@@ -90,7 +90,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
   }
 
   /// Records that the backups to a policy's destination could not begin.
-  void recordFailure(ManagedHost host, String destination, StorageSystemException failure)
+  void recordFailure(ManagedHost host, String destination, StorageException failure)
       throws IOException {
     audit
         .recorder()
@@ -112,7 +112,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
       RecoveryManifest current,
       SnapshotUploader.UploadOptions options,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var backups = session.list().backups();
     var catalog = session.catalog().read();
     var history = VolumeBackup.historyOf(inventory, snapshot);
@@ -161,10 +161,10 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
 
   private static Optional<RecoveryManifest> intactManifest(
       RepositorySession session, VolumeBackup backup, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return RecoveryManifest.read(BlobReader.open(session.repository(), progress), backup);
-    } catch (StorageSystemException.Damaged _) {
+    } catch (StorageException.Damaged _) {
       return Optional.empty(); // the upload replaces it
     }
   }

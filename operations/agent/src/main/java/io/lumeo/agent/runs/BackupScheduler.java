@@ -6,16 +6,16 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.backup.LastBackupRecorder;
 import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -57,7 +57,7 @@ public final class BackupScheduler {
     /// Runs the task once.
     ///
     /// @param round the number of earlier runs
-    String run(long round) throws StorageSystemException, IOException;
+    String run(long round) throws IOException;
   }
 
   /// @param context of the host that has the snapshots
@@ -87,9 +87,9 @@ public final class BackupScheduler {
   /// Removes the holds and problems of destinations that are no longer configured, and the tags of
   /// backups that have vanished.
   ///
-  /// @throws StorageSystemException if a tag cannot be changed
+  /// @throws StorageException if a tag cannot be changed
   /// @throws IOException if the audit log cannot be written
-  public void cleanUp(Inventory inventory) throws StorageSystemException, IOException {
+  public void cleanUp(Inventory inventory) throws IOException {
     var policies = context.configuration().policies();
     var all = policies.stream().flatMap(policy -> policy.backups().stream()).toList();
     releaseObsoleteHolds(inventory, all);
@@ -174,7 +174,7 @@ public final class BackupScheduler {
           .map(backlog::dueAt)
           .min(Comparator.naturalOrder())
           .orElse(Instant.MAX);
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       return retry(id, failure);
     } catch (RuntimeException | OutOfMemoryError bug) {
       return retry(id, unexpected(bug));
@@ -278,7 +278,7 @@ public final class BackupScheduler {
                 Instant.EPOCH,
                 List.of());
       }
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       return retry(subject, failure);
     } catch (RuntimeException | OutOfMemoryError bug) {
       return retry(subject, unexpected(bug));
@@ -298,12 +298,12 @@ public final class BackupScheduler {
   }
 
   /// It must raise an alert, and must not keep other destinations from running.
-  private static StorageSystemException unexpected(Throwable bug) {
+  private static StorageException unexpected(Throwable bug) {
     LOG.log(System.Logger.Level.WARNING, "a backup task failed", bug);
     return new CommandFailed("the task ended unexpectedly: " + bug, bug);
   }
 
-  private Instant retry(String subject, StorageSystemException failure) {
+  private Instant retry(String subject, StorageException failure) {
     attempts.failed(subject, failure.getMessage());
     if (!(failure instanceof Cancelled)) {
       LOG.log(

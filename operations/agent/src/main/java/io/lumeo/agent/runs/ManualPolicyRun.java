@@ -4,11 +4,11 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PoolLockManager;
@@ -30,12 +30,12 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
   /// Runs a policy.
   ///
   /// @param inventory of the host, just read
-  /// @throws StorageSystemException if the host cannot be looked at
+  /// @throws StorageException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
   public static ManualPolicyRun run(
       JobRunContext context, ResolvedPolicy policy, Inventory inventory)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     try (var _ = MigrationLocks.forManualRun(context, policy)) {
       return runLocked(context, policy, inventory);
     }
@@ -43,7 +43,7 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
 
   private static ManualPolicyRun runLocked(
       JobRunContext context, ResolvedPolicy policy, Inventory inventory)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var task = RecurringHostJob.snapshot(policy.id());
     var volumes = policy.volumes(context.name(), inventory).stream().map(Volume::uuid).toList();
     if (!context.isDry()) {
@@ -101,14 +101,14 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
                 PlanOutcome.Result.UNCHANGED,
                 "no backup was made: there is no new snapshot that its retention would keep"));
       }
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       report.add(settings.name(), new JobActionResult.Failed(failure));
     }
     return report;
   }
 
   private static PoolLockManager.HeldLock awaitLock(BackupDestination destination)
-      throws StorageSystemException {
+      throws StorageException {
     var retry = new RetryWindow(Duration.ofDays(1), Duration.ofSeconds(1));
     do {
       var lock = destination.tryLock();
@@ -117,7 +117,7 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
       }
       destination.progress().report("wait for the agent's backup", 0, 0);
     } while (!destination.progress().isCancelled() && retry.awaitNextAttempt());
-    throw new StorageSystemException.Busy(
+    throw new StorageException.Busy(
         "another process is still backing up to %s; the snapshots wait for the next run"
             .formatted(destination.settings().name()));
   }

@@ -5,6 +5,7 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlan;
@@ -13,7 +14,6 @@ import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -161,11 +161,11 @@ public final class RetentionRun {
 
   /// Scans the host and deletes expired snapshots, oldest first.
   ///
-  /// @throws StorageSystemException if the host cannot be scanned, or its expiry is paused
+  /// @throws StorageException if the host cannot be scanned, or its expiry is paused
   /// @throws IOException if a deletion cannot be recorded; no further snapshots are deleted
-  public JobRunReport run(ResolvedPolicy policy) throws StorageSystemException, IOException {
+  public JobRunReport run(ResolvedPolicy policy) throws IOException {
     if (context.system().isExpiryPaused()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot prune snapshots on %s: expiry is paused after a restore, or the cluster has no leader"
               .formatted(context.name()),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
@@ -177,8 +177,7 @@ public final class RetentionRun {
 
   /// Applies retention for a caller that holds [the lock][MigrationLocks], after a snapshot run.
   /// Its snapshots count in a dry run too, so that it shows what the real run would delete.
-  JobRunReport runAfter(JobRunReport created, ResolvedPolicy policy)
-      throws StorageSystemException, IOException {
+  JobRunReport runAfter(JobRunReport created, ResolvedPolicy policy) throws IOException {
     if (context.system().isExpiryPaused()) {
       return new JobRunReport();
     }

@@ -4,10 +4,10 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.SnapshotVerificationSettings;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,11 +30,11 @@ public final class ScheduledMaintenance {
   /// Runs the verifications and trims that are due.
   ///
   /// @return when the next is due
-  /// @throws StorageSystemException if the host cannot be looked at; what is due stays due
+  /// @throws StorageException if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies, List<TrimSettings> trims)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     endInterrupted();
     var next = Instant.MAX;
     var verified =
@@ -89,7 +89,7 @@ public final class ScheduledMaintenance {
 
   private Instant verify(
       ResolvedPolicy policy, SnapshotVerificationSettings settings, Inventory inventory)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var task = RecurringHostJob.verification(policy.id());
     var selected = policy.volumes(context.name(), inventory);
     if (!selected.isEmpty()) {
@@ -142,8 +142,7 @@ public final class ScheduledMaintenance {
     return created != null && created.isAfter(lastDue);
   }
 
-  private Instant trim(TrimSettings settings, Inventory inventory)
-      throws StorageSystemException, IOException {
+  private Instant trim(TrimSettings settings, Inventory inventory) throws IOException {
     var name = settings.name();
     var volumes = VolumeSelection.uuids(TrimRun.volumes(settings, context.name(), inventory));
     if (volumes.isEmpty()) {

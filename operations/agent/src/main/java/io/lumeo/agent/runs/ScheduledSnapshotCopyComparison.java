@@ -4,12 +4,12 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -57,10 +57,10 @@ record ScheduledSnapshotCopyComparison(
             new JobActionResult.Done(
                 PlanOutcome.Result.DONE,
                 copies.compare(context.host(), snapshot, name, there, progress)));
-      } catch (StorageSystemException.Damaged diverged) {
+      } catch (StorageException.Damaged diverged) {
         // The comparison itself has worked. The tags on the copies keep the alert firing.
         report.add(name, new JobActionResult.Done(PlanOutcome.Result.DONE, diverged.getMessage()));
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         report.add(name, JobActionResult.notStarted(failure));
       }
     }

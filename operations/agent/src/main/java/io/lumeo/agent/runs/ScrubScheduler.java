@@ -6,6 +6,7 @@ import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.backup.ScrubRun;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.ThreadLivenessTracker;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
@@ -13,7 +14,6 @@ import io.lumeo.policies.CronSchedule;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.time.Duration;
@@ -86,7 +86,7 @@ public final class ScrubScheduler {
                 new JobRunRecord.End(context.now(), result, report.summary()));
         context.history().markHandled(job, context.name(), context.now(), List.of());
         attempts.succeeded(pool.uuid());
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         attempts.failed(pool.uuid(), failure.getMessage());
         LOG.log(
             System.Logger.Level.WARNING,
@@ -97,7 +97,7 @@ public final class ScrubScheduler {
     return context.now().plus(attempts.pause(pool.uuid()));
   }
 
-  private ScrubReport scrub(Pool pool) throws StorageSystemException, IOException {
+  private ScrubReport scrub(Pool pool) throws IOException {
     var state = context.state();
     var author = new ChangeAuthor("agent", "schedule", "scheduled scrub");
     var run =

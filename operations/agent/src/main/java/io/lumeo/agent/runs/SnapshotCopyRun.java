@@ -7,6 +7,8 @@ import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SectorSizes;
@@ -17,8 +19,6 @@ import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.VolumeTags;
@@ -106,9 +106,9 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   /// Validates and estimates a copy without transferring anything.
   ///
-  /// @throws StorageSystemException if the copy would be rejected
+  /// @throws StorageException if the copy would be rejected
   /// @throws IOException if the audit log cannot be written
-  public SnapshotCopyPreview dryRun(Job job) throws StorageSystemException, IOException {
+  public SnapshotCopyPreview dryRun(Job job) throws IOException {
     checkReadable(job);
     var proposal = copier(job).dryRun(job.request());
     recorder.recordEvent(
@@ -155,19 +155,18 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   /// The warnings of a dry run, formatted to follow its description.
   ///
-  /// @throws StorageSystemException if a host cannot be queried
+  /// @throws StorageException if a host cannot be queried
   public static String planWarnings(ManagedHost from, Volume volume, SnapshotCopyTarget to)
-      throws StorageSystemException {
+      throws StorageException {
     return suffix(
         SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid()).warnings());
   }
 
   /// Copies a snapshot, or resumes an interrupted copy.
   ///
-  /// @throws StorageSystemException if the copy fails; the next attempt resumes it
+  /// @throws StorageException if the copy fails; the next attempt resumes it
   /// @throws IOException if the copy cannot be recorded
-  public SnapshotCopyResult copy(Job job, ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+  public SnapshotCopyResult copy(Job job, ProgressMonitor progress) throws IOException {
     return recorded(
         VERB,
         job.from(),
@@ -193,12 +192,12 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @param named the volume, or a snapshot that must be among those compared
   /// @param name what messages call it
   /// @return a description of the result, if all copies are equal
-  /// @throws StorageSystemException.Damaged if a copy differs
-  /// @throws StorageSystemException.NotFound if there is nothing to compare
+  /// @throws StorageException.Damaged if a copy differs
+  /// @throws StorageException.NotFound if there is nothing to compare
   /// @throws IOException if it cannot be recorded
   public String compare(
       ManagedHost from, Volume named, String name, SnapshotCopyTarget to, ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     checkReadable(from);
     checkReadable(to.host());
     if (named.pool().equals(to.pool().uuid())) {
@@ -219,7 +218,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   private static String describe(
       List<SnapshotCopyComparer.Result> results, Volume named, String name, SnapshotCopyTarget to)
-      throws StorageSystemException {
+      throws StorageException {
 
     var different =
         results.stream()
@@ -227,12 +226,12 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
             .map(result -> to.inventory().distinctNameOf(result.pair().copy()))
             .toList();
     if (!different.isEmpty()) {
-      throw new StorageSystemException.Damaged(divergence(to, different));
+      throw new StorageException.Damaged(divergence(to, different));
     }
     if (results.stream()
         .noneMatch(result ->
             !named.isSnapshot() || result.pair().snapshot().uuid().equals(named.uuid()))) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           ("nothing to compare: %s has no complete copy of %s whose source snapshot still"
                   + " exists; copy a snapshot first")
               .formatted(to.host().name(), name));
@@ -251,9 +250,9 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   public interface Work<T> {
     /// Runs the work.
     ///
-    /// @throws StorageSystemException if it fails
+    /// @throws StorageException if it fails
     /// @throws IOException if the audit log cannot be written
-    T run() throws StorageSystemException, IOException;
+    T run() throws IOException;
   }
 
   /// Runs work between its intent and outcome entries in the audit log.
@@ -261,7 +260,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @param target the UUID of the snapshot, or the ID of what else it is about
   /// @param title describes the source and destination
   /// @param outcome describes the result
-  /// @throws StorageSystemException if the work fails
+  /// @throws StorageException if the work fails
   /// @throws IOException if the audit log cannot be written
   public <T> T recorded(
       String verb,
@@ -270,7 +269,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
       String title,
       Work<T> work,
       Function<T, String> outcome)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return recorded(
         new AuditIntent(author.actor(), author.source(), verb, host.name(), List.of(target)),
         verb + "-" + target,
@@ -282,13 +281,13 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @param key identifies the work among all that is in progress
   <T> T recorded(
       AuditIntent intent, String key, String title, Work<T> work, Function<T, String> outcome)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var open = recorder.beginRead(intent, key, title);
     try {
       var done = work.run();
       recorder.endRead(open, AuditResult.DONE, outcome.apply(done));
       return done;
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       var result = JobActionResult.notStarted(failure).auditResult();
       recorder.endRead(open, result, "%s: %s".formatted(title, failure.getMessage()));
       throw failure;

@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.List;
@@ -22,17 +22,17 @@ public record SnapshotCopyTarget(ManagedHost host, Inventory inventory, Pool poo
   /// Finds the destination pool on a host.
   ///
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
-  /// @throws StorageSystemException if the host cannot be read, or has no such pool
+  /// @throws StorageException if the host cannot be read, or has no such pool
   public static SnapshotCopyTarget on(ManagedHost host, Optional<String> pool)
-      throws StorageSystemException {
+      throws StorageException {
     return in(host, host.system().basicInventory(), pool);
   }
 
   /// Finds the destination pool in a given inventory.
   ///
-  /// @throws StorageSystemException if no pool or more than one pool matches
+  /// @throws StorageException if no pool or more than one pool matches
   public static SnapshotCopyTarget in(ManagedHost host, Inventory inventory, Optional<String> pool)
-      throws StorageSystemException {
+      throws StorageException {
     var all = inventory.pools().stream().filter(Pool::isThin).toList();
     var meant =
         all.stream().filter(one -> pool.isEmpty() || isCalled(inventory, one, pool.get())).toList();

@@ -6,8 +6,8 @@ import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -43,7 +43,7 @@ public record SnapshotOperations(
   ///
   /// @param files from the root of its file system
   /// @param directory where they are copied to, on the host that has the snapshot
-  /// @throws StorageSystemException if the snapshot cannot be inspected
+  /// @throws StorageException if the snapshot cannot be inspected
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
   public SnapshotInspectionReport restoreFiles(
       ManagedHost host,
@@ -52,7 +52,7 @@ public record SnapshotOperations(
       Path directory,
       boolean keepsPrivileges,
       ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var request =
         new SnapshotInspectionRequest(
             snapshot.uuid(),
@@ -71,11 +71,11 @@ public record SnapshotOperations(
 
   /// Copies one regular file from a snapshot into `target`, an existing local file.
   ///
-  /// @throws StorageSystemException if the snapshot cannot be read
+  /// @throws StorageException if the snapshot cannot be read
   /// @throws IOException if the audit log cannot be written
   public SnapshotInspectionReport download(
       ManagedHost host, Volume snapshot, String file, Path target, ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var request =
         new SnapshotInspectionRequest(
             snapshot.uuid(), false, List.of(), Map.of(), List.of(file), null, target);
@@ -88,7 +88,7 @@ public record SnapshotOperations(
       SnapshotInspectionRequest request,
       String description,
       ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
       recorder.recordEvent(intent, AuditResult.DRY_RUN, description);
@@ -101,7 +101,7 @@ public record SnapshotOperations(
       var message = "%s: %d copied".formatted(description, inspection.copied().size());
       pending.end(List.of(recorder.line(intent, result, message)));
       return inspection;
-    } catch (StorageSystemException | RuntimeException failure) {
+    } catch (StorageException | RuntimeException failure) {
       var message = "%s: %s".formatted(description, failure.getMessage());
       pending.end(List.of(recorder.line(intent, AuditResult.FAILED, message)));
       throw failure;

@@ -6,13 +6,13 @@ import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.libvirt.GuestFreeze;
 import io.lumeo.agent.libvirt.LibvirtDomain;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -60,7 +60,7 @@ final class SnapshotPolicyRun {
   /// Repeats a run that was interrupted. Half a group would be inconsistent with the rest, so it is
   /// deleted first and the whole group is taken again.
   JobRunReport resume(Collection<String> volumes, Inventory current)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var existing = policy.settings().together() ? existing(current) : List.<Volume>of();
     if (existing.isEmpty() || isCompleteGroup(existing)) {
       return run(volumes, current);
@@ -85,10 +85,10 @@ final class SnapshotPolicyRun {
   ///
   /// @param volumes their uuids
   /// @param current an inventory that no change has followed
-  /// @throws StorageSystemException if the host cannot be read
+  /// @throws StorageException if the host cannot be read
   /// @throws IOException if it cannot be recorded
   JobRunReport run(Collection<String> volumes, Inventory current)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var together = policy.settings().together();
     var existing = together ? existing(current) : List.<Volume>of();
     if (isCompleteGroup(existing)) {
@@ -127,8 +127,7 @@ final class SnapshotPolicyRun {
   /// Decides whether to snapshot one volume, deleting older snapshots first if necessary.
   ///
   /// @return the updated index
-  private SnapshotIndex choose(String uuid, SnapshotIndex before)
-      throws StorageSystemException, IOException {
+  private SnapshotIndex choose(String uuid, SnapshotIndex before) throws IOException {
     for (var host = before; ; host = SnapshotIndex.of(context.system().basicInventory())) {
       var volume = host.volume(uuid);
       if (volume == null || host.has(uuid, key)) {
@@ -203,14 +202,13 @@ final class SnapshotPolicyRun {
       } else {
         createFrozen(domain, settings.deadline(), isAtomic);
       }
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       report.add("domain", new JobActionResult.Failed(failure));
     }
   }
 
   /// A disk that was added to the domain must not stay unprotected unnoticed.
-  private void reportUnselected(LibvirtDomain domain, Inventory inventory)
-      throws StorageSystemException {
+  private void reportUnselected(LibvirtDomain domain, Inventory inventory) throws StorageException {
     var settings = policy.settings();
     var known = new ArrayList<>(policy.volumes(context.name(), inventory));
     known.addAll(VolumeSelection.selected(context.name(), inventory, settings.except(), List.of()));
@@ -320,7 +318,7 @@ final class SnapshotPolicyRun {
       var inventory = context.system().basicInventory();
       var own = existing(inventory).stream().filter(one -> ownNames.contains(one.name())).toList();
       deleteAll(own, inventory, "its group is not complete: " + reason);
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       var message = "cannot delete the snapshots of the incomplete group: " + failure.getMessage();
       report.add("group", new JobActionResult.Failed(message, true));
     }

@@ -10,6 +10,10 @@ import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.process.ThreadLivenessTracker;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
@@ -19,10 +23,6 @@ import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -213,7 +213,7 @@ public final class SnapshotReplicator {
           attempts.succeeded(DESTINATION);
           reportProblems();
           return next;
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           attempts.failed(DESTINATION, failure.getMessage());
           reportProblems();
         }
@@ -223,7 +223,7 @@ public final class SnapshotReplicator {
 
     /// Skips a migration that is being transferred or finished manually. An interrupted cutover is
     /// left to the next one, since it may have deleted the copies already.
-    private Instant copyUnlessLocked() throws StorageSystemException, IOException {
+    private Instant copyUnlessLocked() throws IOException {
       var migration = VolumeMigration.of(policy.settings()).orElse(null);
       if (migration == null) {
         BackupDestination.catalog(context).read().pending().checkPolicy(policy.id());
@@ -242,7 +242,7 @@ public final class SnapshotReplicator {
     }
 
     /// No loop recovers the plans of a migration's own host, or empties its trash.
-    private void maintainTarget(ManagedHost target) throws StorageSystemException, IOException {
+    private void maintainTarget(ManagedHost target) throws IOException {
       new InterruptedPlanRecovery(target, context.state()).recoverAsGuest();
       var seen = target.system().basicInventory();
       for (var copy : RetentionRun.modified(copies, seen)) {
@@ -269,19 +269,18 @@ public final class SnapshotReplicator {
       }
     }
 
-    private SnapshotCopyTarget resolveTarget() throws StorageSystemException {
+    private SnapshotCopyTarget resolveTarget() throws StorageException {
       var target =
           hosts
               .apply(settings.to())
               .orElseThrow(() ->
-                  new Unreachable(
+                  new Unavailable(
                       "destination system %s is not managed yet".formatted(settings.to())));
       return SnapshotCopyTarget.on(target, settings.pool());
     }
 
     /// Copies the oldest missing snapshot of each volume, so that no volume starves.
-    private Instant copyOldest(SnapshotCopyTarget there)
-        throws StorageSystemException, IOException {
+    private Instant copyOldest(SnapshotCopyTarget there) throws IOException {
       var selected = VolumeSelection.uuids(policy.volumes(context.name(), here));
       var missing = ReplicationBacklog.of(policy, copies, here, there, context.now()).missing();
       removeUnwanted(there, missing);
@@ -328,7 +327,7 @@ public final class SnapshotReplicator {
         copyRun().copy(job(snapshot, there), new CopyProgress());
         attempts.succeeded(volume);
         return true;
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         if (!isAbandoned() && !isGone(failure, snapshot)) {
           attempts.failed(volume, "%s: %s".formatted(name, failure.getMessage()));
         }
@@ -364,11 +363,11 @@ public final class SnapshotReplicator {
     }
 
     /// Its own policy may have deleted it since it was seen, as it was too old.
-    private boolean isGone(StorageSystemException failure, Volume snapshot) {
+    private boolean isGone(StorageException failure, Volume snapshot) {
       try {
         return failure instanceof NotFound
             && context.system().basicInventory().volume(snapshot.uuid()).isEmpty();
-      } catch (StorageSystemException unknown) {
+      } catch (StorageException unknown) {
         return false; // the original failure is reported
       }
     }

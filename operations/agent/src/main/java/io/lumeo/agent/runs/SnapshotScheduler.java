@@ -9,10 +9,10 @@ import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.libvirt.LibvirtDomain;
 import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,11 +57,10 @@ public final class SnapshotScheduler {
   ///
   /// @param policies all there are
   /// @return when the next is due
-  /// @throws StorageSystemException if the host cannot be looked at; what is due stays due
+  /// @throws StorageException if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded; what was begun is gone on with next time
   /// @throws InterruptedException if the thread is interrupted
-  public Instant round(List<ResolvedPolicy> policies)
-      throws StorageSystemException, IOException, InterruptedException {
+  public Instant round(List<ResolvedPolicy> policies) throws IOException, InterruptedException {
     var seen = context.system().basicInventory();
     current = seen;
     try {
@@ -75,11 +74,11 @@ public final class SnapshotScheduler {
   /// deleted.
   ///
   /// @param seen a fresh inventory
-  /// @throws StorageSystemException if a host cannot be queried
+  /// @throws StorageException if a host cannot be queried
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies, Inventory seen)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var inventory = resumeInterrupted(policies) ? context.system().basicInventory() : seen;
     var next = frozen.isEmpty() ? Instant.MAX : context.now().plus(THAW_RETRY_INTERVAL);
     for (var policy : policies) {
@@ -111,8 +110,7 @@ public final class SnapshotScheduler {
   }
 
   /// Purging is irreversible, so it needs a trusted clock.
-  private void emptyTrash(List<ResolvedPolicy> policies, Inventory seen)
-      throws StorageSystemException, IOException {
+  private void emptyTrash(List<ResolvedPolicy> policies, Inventory seen) throws IOException {
     if (context.clockMoved().get().abs().compareTo(CLOCK_LIMIT) > 0) {
       return;
     }
@@ -149,7 +147,7 @@ public final class SnapshotScheduler {
   ///
   /// @return whether there were any
   private boolean resumeInterrupted(List<ResolvedPolicy> policies)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var any = false;
     for (var run : context.history().inProgress(context.name())) {
       if (run.task().kind() == RecurringHostJob.Kind.SNAPSHOT) {
@@ -173,7 +171,7 @@ public final class SnapshotScheduler {
   }
 
   private void resumeInterrupted(JobRunRecord run, ResolvedPolicy policy)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     current = null;
     var domain = policy.settings().domain();
     if (frozen.remove(run) || !released.contains(run)) {
@@ -220,7 +218,7 @@ public final class SnapshotScheduler {
       if (domain.state() != LibvirtDomain.State.SHUT_OFF) {
         domain.virsh("domfsthaw");
       }
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       frozen.add(run);
       context.report(
           SNAPSHOT_RUN_FAILED,
@@ -232,14 +230,14 @@ public final class SnapshotScheduler {
 
   /// A person may be finishing a migration.
   private Instant roundLocked(ResolvedPolicy policy, Inventory inventory)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     try (var turn = MigrationLocks.forRun(context, policy).orElse(null)) {
       return turn == null ? context.now().plus(MigrationLocks.RETRY) : round(policy, inventory);
     }
   }
 
   private Instant round(ResolvedPolicy policy, Inventory inventory)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
     var task = RecurringHostJob.snapshot(policy.id());
     context.history().selected(task, context.name(), volumes.size());
@@ -262,7 +260,7 @@ public final class SnapshotScheduler {
   }
 
   private void createSnapshots(JobRunRecord run, ResolvedPolicy policy, Collection<String> volumes)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var inventory = current != null ? current : context.system().basicInventory();
     current = null;
     var report = new SnapshotPolicyRun(context, policy, run.scheduledAt()).run(volumes, inventory);
@@ -278,8 +276,7 @@ public final class SnapshotScheduler {
   }
 
   /// Reads a fresh inventory only if the last one shows something to delete.
-  private void retainIfDue(ResolvedPolicy policy, Inventory seen)
-      throws StorageSystemException, IOException {
+  private void retainIfDue(ResolvedPolicy policy, Inventory seen) throws IOException {
     var last = retainedAt.get(policy.id());
     var now = context.now();
     if (last != null && !last.isAfter(now) && now.isBefore(last.plus(RETENTION_INTERVAL))) {
@@ -295,7 +292,7 @@ public final class SnapshotScheduler {
     }
   }
 
-  private void retain(ResolvedPolicy policy) throws StorageSystemException, IOException {
+  private void retain(ResolvedPolicy policy) throws IOException {
     var began = context.now();
     retainedAt.put(policy.id(), began);
     current = null;

@@ -3,6 +3,7 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
@@ -10,7 +11,6 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.SnapshotVerificationSettings;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
@@ -74,11 +74,11 @@ public final class SnapshotVerificationRun {
 
   /// Verifies the newest snapshot of each volume.
   ///
-  /// @throws StorageSystemException if the host cannot be read
+  /// @throws StorageException if the host cannot be read
   /// @throws IOException if it cannot be recorded
   JobRunReport run(
       ResolvedPolicy policy, SnapshotVerificationSettings settings, Set<String> volumes)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var report = new JobRunReport();
     var inventory = context.system().basicInventory();
     for (var uuid : volumes) {
@@ -122,15 +122,15 @@ public final class SnapshotVerificationRun {
     JobActionResult result;
     try {
       result = inspect(uuid, name, sentinels, manifest);
-    } catch (StorageSystemException.Unsupported unsupported) {
+    } catch (StorageException.Unsupported unsupported) {
       result = notVerifiable(name, unsupported.getMessage());
-    } catch (StorageSystemException | RuntimeException failure) {
+    } catch (StorageException | RuntimeException failure) {
       // Any driver exception is recorded as a failed verification.
       result =
           new JobActionResult.Failed(
               "%s: %s".formatted(name, failure.getMessage()),
               false,
-              failure instanceof StorageSystemException known ? known : null);
+              failure instanceof StorageException known ? known : null);
     } catch (InterruptedException stopped) {
       context
           .state()
@@ -145,7 +145,7 @@ public final class SnapshotVerificationRun {
     if (!result.isSuccess() && progress.isCancelled()) {
       result =
           new JobActionResult.Failed(
-              new StorageSystemException.Cancelled(
+              new StorageException.Cancelled(
                   "the verification of %s was interrupted; run it again".formatted(name)));
     }
     context.state().recorder().endRead(pending, result.auditResult(), result.message());
@@ -154,19 +154,19 @@ public final class SnapshotVerificationRun {
 
   private JobActionResult inspect(
       String uuid, String name, List<String> sentinels, Optional<Path> manifest)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     var checksums = Map.<String, String>of();
     var checks = new ArrayList<CheckOutcome>();
     if (manifest.isPresent()) {
       try {
         checksums = ChecksumManifest.read(copiedOut(uuid, manifest.get()));
-      } catch (StorageSystemException.Unsupported unsupported) {
+      } catch (StorageException.Unsupported unsupported) {
         checks.add(
             new CheckOutcome(
                 "read the manifest", Verdict.NOT_VERIFIABLE, unsupported.getMessage()));
       } catch (IllegalArgumentException noManifest) {
         return new JobActionResult.Failed(
-            new StorageSystemException.Damaged(
+            new StorageException.Damaged(
                 "%s: its checksum manifest %s is unusable: %s"
                     .formatted(name, manifest.get(), noManifest.getMessage())));
       }
@@ -182,7 +182,7 @@ public final class SnapshotVerificationRun {
 
   /// Tells a destroyed signature from raw data by earlier snapshots: the previous one, and the
   /// oldest in case several are damaged.
-  private Optional<CheckOutcome> lostSinceEarlier(String uuid) throws StorageSystemException {
+  private Optional<CheckOutcome> lostSinceEarlier(String uuid) throws StorageException {
     var earlier = earlier(context.system().basicInventory(), uuid);
     var witnesses = earlier.size() > 2 ? List.of(earlier.getFirst(), earlier.getLast()) : earlier;
     for (var witness : witnesses.reversed()) {
@@ -216,18 +216,18 @@ public final class SnapshotVerificationRun {
         .toList();
   }
 
-  private boolean hasSignature(String uuid) throws StorageSystemException {
+  private boolean hasSignature(String uuid) throws StorageException {
     // Any path will do: whether it is there or not, the answer says if something was recognized.
     var request =
         new SnapshotInspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
     boolean isNotedHere = context.inspected().add(uuid);
     try {
       return !context.system().inspect(request, progress).recognizedNothing();
-    } catch (StorageSystemException.Unsupported encrypted) {
+    } catch (StorageException.Unsupported encrypted) {
       return true;
-    } catch (StorageSystemException.Cancelled e) {
+    } catch (StorageException.Cancelled e) {
       throw e;
-    } catch (StorageSystemException noWitness) {
+    } catch (StorageException noWitness) {
       // An unreadable earlier snapshot says nothing against this one.
       return false;
     } finally {
@@ -242,7 +242,7 @@ public final class SnapshotVerificationRun {
     return switch (inspection.verdict()) {
       case FAILED ->
           new JobActionResult.Failed(
-              new StorageSystemException.Damaged(
+              new StorageException.Damaged(
                   "%s failed verification: %s"
                       .formatted(name, describe(inspection.checksWith(Verdict.FAILED)))));
       case NOT_VERIFIABLE ->
@@ -271,12 +271,11 @@ public final class SnapshotVerificationRun {
   }
 
   /// Reads a file of the snapshot through a temporary directory on the host.
-  private String copiedOut(String uuid, Path file)
-      throws StorageSystemException, InterruptedException {
+  private String copiedOut(String uuid, Path file) throws StorageException, InterruptedException {
     var directory = execute(HostCommand.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
     if (!OWN_DIRECTORY.matcher(directory).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "unexpected output from mktemp on %s: %s"
               .formatted(context.name(), HumanFormat.sanitize(directory)));
     }
@@ -294,7 +293,7 @@ public final class SnapshotVerificationRun {
                       Path.of(directory)),
                   progress);
       if (inspection.verdict() == Verdict.NOT_VERIFIABLE) {
-        throw new StorageSystemException.Unsupported(describe(inspection.checks()));
+        throw new StorageException.Unsupported(describe(inspection.checks()));
       }
       if (inspection.copied().isEmpty()) {
         throw new IllegalArgumentException(
@@ -306,16 +305,16 @@ public final class SnapshotVerificationRun {
     }
   }
 
-  private String execute(HostCommand command) throws StorageSystemException, InterruptedException {
+  private String execute(HostCommand command) throws StorageException, InterruptedException {
     try {
       var result = context.host().commands().run(command);
       if (!result.succeeded()) {
-        throw new StorageSystemException.CommandFailed(
+        throw new StorageException.CommandFailed(
             "%s failed on %s: %s".formatted(command, context.name(), result.errorLine()));
       }
       return result.stdout();
     } catch (HostCommandException failure) {
-      throw new StorageSystemException.CommandFailed(String.valueOf(failure.getMessage()), failure);
+      throw new StorageException.CommandFailed(String.valueOf(failure.getMessage()), failure);
     }
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.policies.AutoExtendDecision;
 import io.lumeo.policies.AutoExtendInputs;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.time.Duration;
 import java.time.Instant;
@@ -77,9 +77,9 @@ final class SpareDeviceSelector {
       return plan.isEmpty()
           ? Optional.of("spare device %s is already in the volume group".formatted(device))
           : Optional.empty();
-    } catch (StorageSystemException.Refused | StorageSystemException.NotFound refusal) {
+    } catch (StorageException.Refused | StorageException.NotFound refusal) {
       return Optional.of("cannot use spare %s: %s".formatted(device, refusal.getMessage()));
-    } catch (StorageSystemException unanswered) {
+    } catch (StorageException unanswered) {
       // It may work when the device is added; if not, the failure is reported then.
       return Optional.empty();
     }

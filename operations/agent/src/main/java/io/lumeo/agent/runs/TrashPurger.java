@@ -2,12 +2,12 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -100,9 +100,9 @@ public final class TrashPurger {
 
   /// Purges what has expired, then more, one at a time, while a pool is nearly full.
   ///
-  /// @throws StorageSystemException if the host cannot be read
+  /// @throws StorageException if the host cannot be read
   /// @throws IOException if it cannot be recorded
-  JobRunReport run(Inventory inventory, Instant now) throws StorageSystemException, IOException {
+  JobRunReport run(Inventory inventory, Instant now) throws IOException {
     var report = new JobRunReport();
     var expired = expired(inventory, now);
     var purgeableEarly = purgeableEarly(inventory, now);
@@ -169,7 +169,7 @@ public final class TrashPurger {
     try {
       context.system().plan(purge);
       return null;
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       return JobActionResult.notStarted(failure);
     }
   }

@@ -2,11 +2,11 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -31,11 +31,10 @@ public record TrimRun(JobRunReport report) {
   /// Trims volumes.
   ///
   /// @param volumes their uuids
-  /// @throws StorageSystemException if the host cannot be read before
+  /// @throws StorageException if the host cannot be read before
   /// @throws IOException if it cannot be recorded
   public static TrimRun run(
-      JobRunContext context, TrimSettings settings, Collection<String> volumes)
-      throws StorageSystemException, IOException {
+      JobRunContext context, TrimSettings settings, Collection<String> volumes) throws IOException {
     var before = context.system().inventory();
     var report = new JobRunReport();
     for (var uuid : volumes) {

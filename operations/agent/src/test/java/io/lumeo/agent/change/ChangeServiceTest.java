@@ -10,11 +10,11 @@ import io.lumeo.agent.process.ProcessIdentity;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -237,7 +237,7 @@ class ChangeServiceTest {
     assertThat(would.outcome()).isEmpty();
     assertThat(would.view().steps()).hasSize(1);
     assertThatThrownBy(() -> changes.change(system, ANNA, new Change.Trash(home, Duration.ZERO)))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
   }
 
   @Test
@@ -249,7 +249,7 @@ class ChangeServiceTest {
             new ChangeRequest(system, ANNA, snapshot("one")).atSequence(sequence),
             new ChangeRequest(moving(1), ANNA, snapshot("one")).confirmedBy(_ -> true))) {
       assertThatThrownBy(() -> fixture.changes().change(request))
-          .isInstanceOf(StorageSystemException.StalePlan.class);
+          .isInstanceOf(StorageException.StalePlan.class);
     }
     assertThat(system.applied()).isEmpty();
   }
@@ -407,7 +407,7 @@ class ChangeServiceTest {
     var plan = system.plan(new Change.ExtendVolume(data, 20 * GIB, Change.FileSystemResize.GROW));
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.HALF));
     assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.PartiallyApplied.class);
+        .isInstanceOf(StorageException.PartiallyApplied.class);
     system.reliable();
 
     assertThat(settle()).isTrue();
@@ -538,7 +538,7 @@ class ChangeServiceTest {
             new Class<?>[] {StorageSystem.class},
             (_, called, arguments) -> {
               if (called.getName().equals(method)) {
-                throw new StorageSystemException.Busy("somebody else is at it");
+                throw new StorageException.Busy("somebody else is at it");
               }
               try {
                 return called.invoke(system, arguments);

@@ -3,13 +3,13 @@ package io.lumeo.agent.change;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -45,8 +45,7 @@ class ReplanLockTest {
     contended =
         new ForwardingStorageSystem(lvm) {
           @Override
-          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
-              throws StorageSystemException {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
             overtaken.add(tryOtherChange());
             return super.apply(plan, progress);
           }
@@ -76,13 +75,13 @@ class ReplanLockTest {
     assertRenamedAndUnlocked();
   }
 
-  private void assertRenamedAndUnlocked() throws StorageSystemException {
+  private void assertRenamedAndUnlocked() throws StorageException {
     assertThat(host.find("new")).isPresent();
     assertThat(overtaken).containsExactly(true, false);
     assertThat(tryOtherChange()).as("the lock is released").isTrue();
   }
 
-  private boolean tryOtherChange() throws StorageSystemException {
+  private boolean tryOtherChange() throws StorageException {
     var locks = new PoolLockManager(directory.resolve("locks/host"));
     try (var held = locks.tryAcquire(SimulatedHost.GROUP_UUID, "vg").orElse(null)) {
       if (held != null) {

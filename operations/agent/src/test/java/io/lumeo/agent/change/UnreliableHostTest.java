@@ -9,9 +9,9 @@ import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.audit.AuditRecord;
+import io.lumeo.block.StorageException;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -119,7 +119,7 @@ class UnreliableHostTest {
         var inventory = system.inventory();
         growth.run(inventory);
         protection.round(policies);
-      } catch (StorageSystemException | IllegalStateException failed) {
+      } catch (StorageException | IllegalStateException failed) {
         // Continue with the next round, as the agent does. The outcome of recovery is unknown.
         isInDoubt = true;
       } catch (InMemoryStorageSystem.Crash crash) {
@@ -205,7 +205,7 @@ class UnreliableHostTest {
         .collect(Collectors.toSet());
   }
 
-  private static void checkNothingIsOpen(Simulation story) throws StorageSystemException {
+  private static void checkNothingIsOpen(Simulation story) throws StorageException {
     assertThat(story.fixture.recorder().open("host")).isEmpty();
     assertThat(story.system.unfinishedPlans()).isEmpty();
     assertThat(story.fixture.runs().inProgress("host")).isEmpty();
@@ -216,7 +216,7 @@ class UnreliableHostTest {
         .isEqualTo(raw.sizeBytes());
   }
 
-  private static Volume find(Simulation story, String name) throws StorageSystemException {
+  private static Volume find(Simulation story, String name) throws StorageException {
     return story.system.inventory().volume("vg0/" + name).orElseThrow();
   }
 
@@ -236,7 +236,7 @@ class UnreliableHostTest {
   }
 
   /// No run is duplicated, snapshot groups are complete, and the policy keeps running.
-  private static void checkSnapshots(Simulation story) throws StorageSystemException {
+  private static void checkSnapshots(Simulation story) throws StorageException {
     var made = createdAndNotRolledBack(story.system.applied());
     var hourly = RecurringHostJob.snapshot("hourly");
     for (var run : story.fixture.runs().latest(hourly, "host", Integer.MAX_VALUE)) {

@@ -11,6 +11,7 @@ import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.CommandHook;
@@ -19,7 +20,6 @@ import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -78,7 +78,7 @@ class VolumeMigrationTest {
   private final Map<String, Integer> asked = new TreeMap<>();
 
   private interface Event {
-    void happen() throws StorageSystemException;
+    void happen() throws StorageException;
   }
 
   private static final class Killed extends Error {
@@ -114,29 +114,29 @@ class VolumeMigrationTest {
   private StorageSystem eventful(InMemoryStorageSystem memory) {
     return new ForwardingStorageSystem(memory) {
       @Override
-      public Inventory inventory() throws StorageSystemException {
+      public Inventory inventory() throws StorageException {
         asked.merge(name() + " inventory", 1, Integer::sum);
         return super.inventory();
       }
 
       @Override
-      public Inventory basicInventory() throws StorageSystemException {
+      public Inventory basicInventory() throws StorageException {
         asked.merge(name() + " outline", 1, Integer::sum);
         return super.basicInventory();
       }
 
       @Override
-      public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+      public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
         return memory.unfinishedPlans(basicInventory()); // as on Ceph
       }
 
       @Override
-      public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
+      public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
         return memory.unfinishedPlans(seen);
       }
 
       @Override
-      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+      public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
         asked.merge(name() + " change", 1, Integer::sum);
         fixture.time.pass(Duration.ofSeconds(1));
         if (untilEvent-- == 0) {
@@ -394,7 +394,7 @@ class VolumeMigrationTest {
   void failureUpToCommitReleasesSourceVolume() {
     Event cut =
         () -> {
-          throw new StorageSystemException.Unreachable("the line is down");
+          throw new StorageException.Unavailable("the line is down");
         };
     for (int change = 0; ; change++) {
       assertThat(finishWith(change, cut).orElseThrow().orElseThrow())
@@ -416,7 +416,7 @@ class VolumeMigrationTest {
         () -> {
           far.unreliable(
               new Random(1), 1, Set.of(InMemoryStorageSystem.InjectedFault.IS_NOT_REACHED));
-          throw new StorageSystemException.Unreachable("the line is down");
+          throw new StorageException.Unavailable("the line is down");
         };
 
     assertThat(finishWith(commit, cut).orElseThrow().orElseThrow())
@@ -425,7 +425,7 @@ class VolumeMigrationTest {
   }
 
   @Test
-  void aRenamedVolumeIsStillCopiedAndNotFinished() throws StorageSystemException {
+  void aRenamedVolumeIsStillCopiedAndNotFinished() throws StorageException {
     near.apply(near.plan(new Change.Rename(home, "other")), ProgressMonitor.none());
     near.thinVolume("thin", "home", GIB);
 
@@ -513,7 +513,7 @@ class VolumeMigrationTest {
     assertThat(near.hasSameContent(half, far, moved.uuid())).isTrue();
   }
 
-  private MigrationLag lag() throws StorageSystemException {
+  private MigrationLag lag() throws StorageException {
     return MigrationLag.of(migration(), AgentFixture.host(near), AgentFixture.host(far));
   }
 }

@@ -15,6 +15,7 @@ import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotScheduler;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
@@ -22,7 +23,6 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -233,7 +233,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
         () -> {
           var cutover = new MigrationCutover(run, ProgressMonitor.none(), _ -> {});
           assertThatThrownBy(() -> cutover.finish(Optional.empty(), Duration.ofHours(1)))
-              .isInstanceOf(StorageSystemException.Cancelled.class);
+              .isInstanceOf(StorageException.Cancelled.class);
           ofFinish.close();
         };
 
@@ -359,8 +359,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   @Override
-  public void edit(String verb, String policy, VolumeMigrator.Edit edit)
-      throws StorageSystemException {
+  public void edit(String verb, String policy, VolumeMigrator.Edit edit) throws StorageException {
     if (verb.equals("remove")) {
       beforeRemoval.force();
     }
@@ -369,9 +368,9 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   @Override
-  public void checkWritable(List<ConfigSourceFile> wanted) throws StorageSystemException {
+  public void checkWritable(List<ConfigSourceFile> wanted) throws StorageException {
     if (!isWritable) {
-      throw new StorageSystemException.Refused("not writable");
+      throw new StorageException.Refused("not writable");
     }
   }
 
@@ -380,8 +379,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     var system =
         new ForwardingStorageSystem(host.name().equals("host") ? near : far) {
           @Override
-          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
-              throws StorageSystemException {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
             beforeEachChange.force();
             return super.apply(plan, progress);
           }
@@ -396,7 +394,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
 
   @Override
   public <T> T within(Endpoints endpoints, VolumeMigrator.Work<JobRunContext, T> work)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     return work.with(fixture.on(endpoints.source()));
   }
 

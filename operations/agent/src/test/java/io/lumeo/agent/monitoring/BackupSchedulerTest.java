@@ -12,6 +12,7 @@ import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.SnapshotCopier;
@@ -25,7 +26,6 @@ import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ResticSnapshot;
 import io.lumeo.copies.restic.ScryptCost;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.InMemoryStorageSystem;
@@ -343,7 +343,7 @@ class BackupSchedulerTest {
     return fixture.time.instant().minus(Duration.ofDays(days));
   }
 
-  private List<Instant> backupTimes() throws StorageSystemException {
+  private List<Instant> backupTimes() throws StorageException {
     return BackupListing.read(repository).backups().stream().map(VolumeBackup::takenAt).toList();
   }
 

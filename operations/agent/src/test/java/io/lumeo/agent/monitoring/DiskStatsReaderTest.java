@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.LvmHosts;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Instant;
 import java.util.Optional;
@@ -36,7 +36,7 @@ class DiskStatsReaderTest {
   }
 
   @Test
-  void countersBelongToVolumeNotUnderlyingDevices() throws StorageSystemException {
+  void countersBelongToVolumeNotUnderlyingDevices() throws StorageException {
     var read = disks.read(HostFixture.host("db1").setup(host, LvmHosts.DEVICES), NOW);
     assertThat(read)
         .containsOnlyKeys("uVnq3k-Ahf2-XdcM-0CZY-XiyQ-PbLn-hUNuWZ", "/dev/sda", "/dev/dm-1");
@@ -44,7 +44,7 @@ class DiskStatsReaderTest {
   }
 
   @Test
-  void devicesAreRequeriedOnlyWhenTheyChange() throws StorageSystemException {
+  void devicesAreRequeriedOnlyWhenTheyChange() throws StorageException {
     var setup = HostFixture.host("db1").setup(host, LvmHosts.DEVICES);
     disks.read(setup, NOW);
     assertThat(host.executed()).isEqualTo(disks.commands(setup, true));
@@ -61,7 +61,7 @@ class DiskStatsReaderTest {
   }
 
   @Test
-  void systemWithoutBlockDevicesIsNotQueried() throws StorageSystemException {
+  void systemWithoutBlockDevicesIsNotQueried() throws StorageException {
     var images = HostFixture.host("images").setup(host, Optional.empty());
     assertThat(disks.commands(images, true)).isEmpty();
     assertThat(disks.read(images, NOW)).isEmpty();
@@ -91,7 +91,7 @@ class DiskStatsReaderTest {
   private void assertFails(ScriptedCommandRunner commands, String why) {
     assertThatThrownBy(
             () -> disks.read(HostFixture.host("db1").setup(commands, LvmHosts.DEVICES), NOW))
-        .isInstanceOf(StorageSystemException.class)
+        .isInstanceOf(StorageException.class)
         .hasMessageContaining(why);
   }
 }

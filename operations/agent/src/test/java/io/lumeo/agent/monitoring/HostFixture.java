@@ -4,6 +4,7 @@ import io.lumeo.agent.BlockDeviceMapping;
 import io.lumeo.agent.LvmHosts;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.HostSettings;
@@ -17,7 +18,6 @@ import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport;
@@ -264,10 +264,9 @@ public final class HostFixture {
       boolean isInventoryCheap)
       implements StorageSystem {
     @Override
-    public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+    public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
       if (spaces == null) {
-        throw new StorageSystemException.CommandFailed(
-            "thin_ls on %s is not there".formatted(name));
+        throw new StorageException.CommandFailed("thin_ls on %s is not there".formatted(name));
       }
       return spaces;
     }

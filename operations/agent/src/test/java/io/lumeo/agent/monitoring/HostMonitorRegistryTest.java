@@ -3,6 +3,7 @@ package io.lumeo.agent.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.PollResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.SampleResolution;
 import io.lumeo.forecasts.SeriesKey;
@@ -11,7 +12,6 @@ import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.health.HealthStatus;
 import java.nio.file.Path;
@@ -47,9 +47,9 @@ class HostMonitorRegistryTest {
     database.close();
   }
 
-  private Map<String, DiskCounters> counters() throws StorageSystemException {
+  private Map<String, DiskCounters> counters() throws StorageException {
     if (!mute.isEmpty()) {
-      throw new StorageSystemException.TimedOut(mute);
+      throw new StorageException.TimedOut(mute);
     }
     return Map.copyOf(counters);
   }

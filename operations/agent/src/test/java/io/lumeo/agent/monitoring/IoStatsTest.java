@@ -3,6 +3,7 @@ package io.lumeo.agent.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.OperationCounters;
 import io.lumeo.forecasts.DiskCounters;
@@ -10,7 +11,6 @@ import io.lumeo.forecasts.DiskRates;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.iostat.IoStatCalculator;
@@ -220,7 +220,7 @@ class IoStatsTest {
   }
 
   @Test
-  void aJobIsListedWhileItRuns() throws StorageSystemException {
+  void aJobIsListedWhileItRuns() throws StorageException {
     var sampler = new IoSampler((_, _) -> Map.of());
     var subject = UUID.randomUUID().toString();
     try (var job = JobIoMeter.start(HostFixture.POOL, "backup", subject)) {

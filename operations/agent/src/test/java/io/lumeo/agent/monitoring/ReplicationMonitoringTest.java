@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
@@ -106,7 +106,7 @@ class ReplicationMonitoringTest {
   }
 
   @Test
-  void whereTheyAreCopiesAreWatchedAsSnapshotsAre() throws StorageSystemException {
+  void whereTheyAreCopiesAreWatchedAsSnapshotsAre() throws StorageException {
     var backup =
         new InMemoryStorageSystem("backup", fixture.time)
             .group("vg1", 100 * GIB)

@@ -9,6 +9,7 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.AutoExtendDecision;
@@ -20,7 +21,6 @@ import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.RaidLayout;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -87,12 +87,11 @@ class AutoExtendRunTest {
     return with.run(system.inventory());
   }
 
-  private List<AutoExtendCandidate> items(List<GrowthSettings> settings)
-      throws StorageSystemException {
+  private List<AutoExtendCandidate> items(List<GrowthSettings> settings) throws StorageException {
     return AutoExtendCandidate.of("host", system.inventory(), settings, forecasts);
   }
 
-  private Pool thin() throws StorageSystemException {
+  private Pool thin() throws StorageException {
     return system.inventory().pool("thin").orElseThrow();
   }
 
@@ -137,19 +136,19 @@ class AutoExtendRunTest {
     var selfExtending =
         new ForwardingStorageSystem(system) {
           @Override
-          public Plan plan(Change change) throws StorageSystemException {
+          public Plan plan(Change change) throws StorageException {
             if (thin().data().sizeBytes() == 10 * GIB) {
               apply(
                   super.plan(new Change.ExtendPoolData(thin().uuid(), 15 * GIB)),
                   ProgressMonitor.none());
               // Like a Lumeo pool. The in-memory system would plan no change.
-              throw new StorageSystemException.InvalidArgument("cannot shrink the pool's data");
+              throw new StorageException.InvalidArgument("cannot shrink the pool's data");
             }
             return super.plan(change);
           }
 
           @Override
-          public Plan planFromCachedState(Change change) throws StorageSystemException {
+          public Plan planFromCachedState(Change change) throws StorageException {
             return plan(change);
           }
         };
@@ -413,7 +412,7 @@ class AutoExtendRunTest {
   }
 
   private AutoExtendDecision.Grow grown(List<GrowthSettings> rules, String uuid, RaidLayout layout)
-      throws StorageSystemException {
+      throws StorageException {
     var seen = system.inventory();
     var volume = seen.volume(uuid).orElseThrow();
     var laid =
@@ -659,7 +658,7 @@ class AutoExtendRunTest {
           step: 50%
       """;
 
-  private String rawWithSnapshot() throws StorageSystemException {
+  private String rawWithSnapshot() throws StorageException {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
         system.plan(

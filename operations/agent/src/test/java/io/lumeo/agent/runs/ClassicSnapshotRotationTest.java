@@ -8,12 +8,12 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -122,7 +122,7 @@ class ClassicSnapshotRotationTest {
         .toList();
   }
 
-  private void apply(Change change) throws StorageSystemException {
+  private void apply(Change change) throws StorageException {
     system.apply(system.plan(change), ProgressMonitor.none());
   }
 
@@ -341,10 +341,9 @@ class ClassicSnapshotRotationTest {
     var failing =
         new ForwardingStorageSystem(system) {
           @Override
-          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
-              throws StorageSystemException {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
             if (plan.change() instanceof Change.ExtendVolume) {
-              throw new StorageSystemException.CommandFailed("lvextend failed");
+              throw new StorageException.CommandFailed("lvextend failed");
             }
             return super.apply(plan, progress);
           }

@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 
@@ -13,15 +13,15 @@ final class FailingTrash extends ForwardingStorageSystem {
   }
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     if (change instanceof Change.Trash) {
-      throw new StorageSystemException.Busy("it is in use");
+      throw new StorageException.Busy("it is in use");
     }
     return super.plan(change);
   }
 
   @Override
-  public Plan planFromCachedState(Change change) throws StorageSystemException {
+  public Plan planFromCachedState(Change change) throws StorageException {
     return plan(change);
   }
 }

@@ -11,9 +11,9 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.process.ClockJumpDetector;
+import io.lumeo.block.StorageException;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.InMemoryStorageSystem;
@@ -133,7 +133,7 @@ class LongTermScheduleTest {
     }
 
     /// Returns the names of the existing snapshots.
-    Set<String> present() throws StorageSystemException {
+    Set<String> present() throws StorageException {
       var names = new TreeSet<String>();
       VolumeSelection.snapshotVolumes(system.inventory())
           .forEach(volume -> names.add(volume.name()));

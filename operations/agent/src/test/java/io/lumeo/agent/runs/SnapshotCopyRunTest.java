@@ -8,9 +8,9 @@ import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopyResult;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -56,7 +56,7 @@ class SnapshotCopyRunTest {
     fixture.close();
   }
 
-  private Volume snapshot(String name) throws StorageSystemException {
+  private Volume snapshot(String name) throws StorageException {
     var taken = new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>());
     alpha.apply(alpha.plan(taken), ProgressMonitor.none());
     return alpha.contents().volume("vg0/" + name).orElseThrow();
@@ -67,12 +67,12 @@ class SnapshotCopyRunTest {
         fixture.changes(), fixture.recorder(), ChangeAuthor.manual("uid:0", "anna", "local"));
   }
 
-  private SnapshotCopyRun.Job job(Volume snapshot) throws StorageSystemException {
+  private SnapshotCopyRun.Job job(Volume snapshot) throws StorageException {
     return job(AgentFixture.host(alpha), snapshot, AgentFixture.host(backup));
   }
 
   private static SnapshotCopyRun.Job job(ManagedHost from, Volume snapshot, ManagedHost to)
-      throws StorageSystemException {
+      throws StorageException {
     var there = SnapshotCopyTarget.on(to, Optional.empty());
     return SnapshotCopyRun.Job.of(
         from,
@@ -84,12 +84,12 @@ class SnapshotCopyRunTest {
         "copy-to-backup");
   }
 
-  private SnapshotCopyResult copy(Volume snapshot) throws StorageSystemException, IOException {
+  private SnapshotCopyResult copy(Volume snapshot) throws IOException {
     return run().copy(job(snapshot), ProgressMonitor.none());
   }
 
   @Test
-  void transferIsIncrementalAndAudited() throws StorageSystemException, IOException {
+  void transferIsIncrementalAndAudited() throws IOException {
     var monday = snapshot("monday");
     var first = copy(monday);
     assertThat(first.transferredBytes()).isEqualTo(8 * MIB);
@@ -132,7 +132,7 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void existingSnapshotIsNotCopiedAgain() throws StorageSystemException, IOException {
+  void existingSnapshotIsNotCopiedAgain() throws IOException {
     var monday = snapshot("monday");
     var first = copy(monday);
     var applied = backup.applied().size();
@@ -146,8 +146,7 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void copyBackToSourceCountsAsPresentWhileOriginalExists()
-      throws StorageSystemException, IOException {
+  void copyBackToSourceCountsAsPresentWhileOriginalExists() throws IOException {
     var monday = snapshot("monday");
     copy(monday);
     var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();
@@ -157,7 +156,7 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void interruptedCopyResumes() throws StorageSystemException, IOException {
+  void interruptedCopyResumes() throws IOException {
     var monday = snapshot("monday");
     var stopped =
         new ProgressMonitor() {
@@ -174,7 +173,7 @@ class SnapshotCopyRunTest {
           }
         };
     assertThatThrownBy(() -> run().copy(job(monday), stopped))
-        .isInstanceOf(StorageSystemException.Cancelled.class)
+        .isInstanceOf(StorageException.Cancelled.class)
         .hasMessageContaining("the next attempt resumes");
     assertThat(fixture.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
     var copied = copy(monday);
@@ -184,12 +183,12 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void dryRunAlsoRejectsInvalidCopy() throws StorageSystemException, IOException {
+  void dryRunAlsoRejectsInvalidCopy() throws IOException {
     alpha.overwrite(home, new VolumeRange(0, 21 * MIB));
     var large = job(snapshot("large"));
     assertThatThrownBy(() -> run().dryRun(large)).hasMessageContaining("1 MiB more is needed");
     assertThatThrownBy(() -> run().copy(large, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class);
+        .isInstanceOf(StorageException.OutOfSpace.class);
     var monday = snapshot("monday");
     assertThatThrownBy(() -> job(AgentFixture.host(alpha), monday, AgentFixture.host(alpha)))
         .hasMessageContaining("choose another pool");
@@ -201,13 +200,13 @@ class SnapshotCopyRunTest {
         .hasMessageContaining("cannot read the volumes of backup")
         .hasMessageContaining("run the command as root, or connect by ssh");
     assertThatThrownBy(() -> run().copy(throughHelper, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
     assertThat(fixture.results("snapshot.copy"))
         .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);
   }
 
   @Test
-  void copyGoesToRequestedPool() throws StorageSystemException {
+  void copyGoesToRequestedPool() throws StorageException {
     backup.thinPool("vg1", "slow", GIB, GIB);
     var host = AgentFixture.host(backup);
     assertThatThrownBy(() -> SnapshotCopyTarget.on(host, Optional.empty()))

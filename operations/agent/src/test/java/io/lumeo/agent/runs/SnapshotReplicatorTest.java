@@ -10,11 +10,11 @@ import io.lumeo.agent.SequentialReplicator;
 import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -425,7 +425,7 @@ class SnapshotReplicatorTest {
     } catch (InMemoryStorageSystem.Crash crash) {
       fixture.restart();
       start();
-    } catch (StorageSystemException | RuntimeException failure) {
+    } catch (StorageException | RuntimeException failure) {
       assertThat(failure).hasMessageNotContaining("null"); // the agent loop reports it
     } finally {
       source.reliable();

@@ -13,6 +13,7 @@ import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
@@ -24,7 +25,6 @@ import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -138,11 +138,11 @@ class SnapshotSchedulerTest {
         """);
   }
 
-  private List<Volume> snapshots() throws StorageSystemException {
+  private List<Volume> snapshots() throws StorageException {
     return VolumeSelection.snapshotVolumes(system.inventory()).toList();
   }
 
-  private List<String> names() throws StorageSystemException {
+  private List<String> names() throws StorageException {
     return snapshots().stream().map(Volume::name).toList();
   }
 
@@ -804,7 +804,7 @@ class SnapshotSchedulerTest {
     var able =
         new ForwardingStorageSystem(system) {
           @Override
-          public Inventory basicInventory() throws StorageSystemException {
+          public Inventory basicInventory() throws StorageException {
             var seen = system.inventory();
             var can =
                 Set.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
@@ -815,14 +815,13 @@ class SnapshotSchedulerTest {
           }
 
           @Override
-          public Plan planFromCachedState(Change change) throws StorageSystemException {
+          public Plan planFromCachedState(Change change) throws StorageException {
             var first = ((Change.CreateSnapshots) change).snapshots().getFirst();
             return system.plan(first).withChange(change);
           }
 
           @Override
-          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
-              throws StorageSystemException {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
             applied.add(plan.change());
             var outcomes = new ArrayList<PlanOutcome>();
             for (var one : ((Change.CreateSnapshots) plan.change()).snapshots()) {
@@ -1242,7 +1241,7 @@ class SnapshotSchedulerTest {
     at("2026-03-02T01:00:00Z");
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     assertThatThrownBy(() -> protection().round(terms))
-        .isInstanceOf(StorageSystemException.Unreachable.class);
+        .isInstanceOf(StorageException.Unavailable.class);
     system.reliable();
     fixture.time.pass(Duration.ofMinutes(10));
     protection().round(terms);
@@ -1313,8 +1312,7 @@ class SnapshotSchedulerTest {
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     for (var minute = 0; minute < 5; minute++) {
-      assertThatThrownBy(() -> protection.round(terms, seen))
-          .isInstanceOf(StorageSystemException.class);
+      assertThatThrownBy(() -> protection.round(terms, seen)).isInstanceOf(StorageException.class);
       fixture.time.pass(Duration.ofMinutes(1));
     }
     assertThat(hooks).containsExactly("/bin/go");
@@ -1616,7 +1614,7 @@ class SnapshotSchedulerTest {
     assertThatThrownBy(() ->
             restores.restoreFiles(
                 host(), gone, List.of("/x"), Path.of("/tmp"), false, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.Unreachable.class);
+        .isInstanceOf(StorageException.Unavailable.class);
     assertThat(fixture.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);
   }

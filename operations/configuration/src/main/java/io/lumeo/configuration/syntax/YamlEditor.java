@@ -2,8 +2,8 @@ package io.lumeo.configuration.syntax;
 
 import static io.lumeo.common.text.YamlWriter.flow;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -59,9 +59,9 @@ public record YamlEditor(ConfigSourceFile source) {
   /// Creates a file with a list of one mapping.
   ///
   /// @param comment its first line
-  /// @throws StorageSystemException.Refused if the item would not read back unchanged
+  /// @throws StorageException.Refused if the item would not read back unchanged
   public static YamlEditor ofList(String file, String comment, String key, Map<String, Object> item)
-      throws StorageSystemException.Refused {
+      throws StorageException.Refused {
     return new YamlEditor(new ConfigSourceFile(file, entry(key, List.of())))
         .verified(
             "%s\n%s:\n  - %s\n".formatted(comment, flow(key), String.join("\n    ", entries(item))),
@@ -86,8 +86,8 @@ public record YamlEditor(ConfigSourceFile source) {
 
   /// Sets a key of a mapping, creating missing parents.
   ///
-  /// @throws StorageSystemException.Refused if the edit would affect other values
-  public YamlEditor set(List<Object> path, Object value) throws StorageSystemException.Refused {
+  /// @throws StorageException.Refused if the edit would affect other values
+  public YamlEditor set(List<Object> path, Object value) throws StorageException.Refused {
     var key = (String) path.getLast();
     var parentPath = path.subList(0, path.size() - 1);
     if (!parentPath.isEmpty() && get(parentPath).isEmpty()) {
@@ -102,9 +102,9 @@ public record YamlEditor(ConfigSourceFile source) {
 
   /// Adds a mapping at the end of a list.
   ///
-  /// @throws StorageSystemException.Refused if the edit would affect other values
+  /// @throws StorageException.Refused if the edit would affect other values
   public YamlEditor append(List<Object> path, Map<String, Object> item)
-      throws StorageSystemException.Refused {
+      throws StorageException.Refused {
     var list = collection(path);
     var indent = "\n" + " ".repeat(list.column + 2);
     var text =
@@ -116,8 +116,8 @@ public record YamlEditor(ConfigSourceFile source) {
 
   /// Removes an item of a list.
   ///
-  /// @throws StorageSystemException.Refused if the edit would affect other values
-  public YamlEditor remove(List<Object> path, int index) throws StorageSystemException.Refused {
+  /// @throws StorageException.Refused if the edit would affect other values
+  public YamlEditor remove(List<Object> path, int index) throws StorageException.Refused {
     var list = collection(path);
     var items = list.children;
     if (items.size() == 1) {
@@ -171,7 +171,7 @@ public record YamlEditor(ConfigSourceFile source) {
     return flow(key) + ": " + flow(value);
   }
 
-  private Node collection(List<Object> path) throws StorageSystemException.Refused {
+  private Node collection(List<Object> path) throws StorageException.Refused {
     var settings = LoadSettings.builder().build();
     var events = new ParserImpl(settings, new StreamReader(settings, source.text()));
     var node = Optional.<Node>empty();
@@ -212,7 +212,7 @@ public record YamlEditor(ConfigSourceFile source) {
   // --- the data
 
   private YamlEditor verified(String text, List<Object> path, Consumer<Object> edit)
-      throws StorageSystemException.Refused {
+      throws StorageException.Refused {
     var expected = data().orElseThrow();
     var target = expected;
     for (var step : path) {
@@ -226,8 +226,8 @@ public record YamlEditor(ConfigSourceFile source) {
     return edited;
   }
 
-  private StorageSystemException.Refused unsafeEdit() {
-    return new StorageSystemException.Refused(
+  private StorageException.Refused unsafeEdit() {
+    return new StorageException.Refused(
         "cannot edit %s without affecting other values, possibly because of a YAML alias"
             .formatted(source.file()),
         RemedyAction.APPLY_CONFIG.of().withInstruction("edit the file and run '{command}'"));

@@ -258,7 +258,7 @@ final class KernelNbdClient {
     throw switch (-result) {
       case Errno.ENOENT -> new StorageException.NotFound(message);
       case Errno.EBUSY -> new StorageException.Busy(message);
-      default -> new StorageException.Failed(message);
+      default -> new StorageException.Unavailable(message);
     };
   }
 

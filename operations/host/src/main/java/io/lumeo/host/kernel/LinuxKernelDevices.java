@@ -108,7 +108,7 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
     if (result.exitCode() != 0) {
       throw result.exitCode() == Cryptsetup.WRONG_KEY
           ? new StorageException.Denied(result.reason())
-          : new StorageException.Failed(
+          : new StorageException.Unavailable(
               "cryptsetup cannot open %s: %s".formatted(ciphertext, result.reason()));
     }
   }

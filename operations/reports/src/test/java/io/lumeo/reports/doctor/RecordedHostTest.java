@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -12,7 +13,6 @@ import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -36,7 +36,7 @@ class RecordedHostTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
-  void findsProblemsOfExampleHost(String recording) throws StorageSystemException {
+  void findsProblemsOfExampleHost(String recording) throws StorageException {
     var recorded = CommandTranscript.ofLvmHost(recording);
     var host =
         ScriptedCommandRunner.answering(
@@ -74,7 +74,7 @@ class RecordedHostTest {
   }
 
   @Test
-  void twoHundredVolumesAreHealthy() throws StorageSystemException {
+  void twoHundredVolumesAreHealthy() throws StorageException {
     var examined = examine(system(new SyntheticLvmHost(200)));
     assertThat(examined.problems())
         .extracting(Problem::code)
@@ -86,7 +86,7 @@ class RecordedHostTest {
     assertThat(examined.gauges()).hasSize(4);
   }
 
-  private static HealthCheckReport examine(LvmStorageSystem system) throws StorageSystemException {
+  private static HealthCheckReport examine(LvmStorageSystem system) throws StorageException {
     var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
     return HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults());

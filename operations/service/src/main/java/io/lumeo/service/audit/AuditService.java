@@ -12,7 +12,6 @@ import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -124,9 +123,9 @@ public record AuditService(LocalServiceContext context) {
 
   /// Finds the records that match a filter.
   ///
-  /// @throws StorageSystemException if the target's system is invalid
+  /// @throws StorageException if the target's system is invalid
   /// @throws IOException if the configuration or the audit log cannot be read
-  public AuditSearchResult search(AuditFilter filter) throws StorageSystemException, IOException {
+  public AuditSearchResult search(AuditFilter filter) throws IOException {
     int limit = filter.limit();
     var target = AuditTargetFilter.of(filter.target(), context);
     var now = context.now();

@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.audit.AuditService.AuditRow;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 record AuditTargetFilter(Configuration configuration, String system, String path) {
   /// @param text as it was typed; null gives null
   static @Nullable AuditTargetFilter of(@Nullable String text, LocalServiceContext context)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (text == null) {
       return null;
     }

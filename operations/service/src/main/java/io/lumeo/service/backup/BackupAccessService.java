@@ -13,7 +13,6 @@ import io.lumeo.host.TemporaryMount;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NavigableMap;
@@ -36,7 +35,7 @@ public record BackupAccessService(
 
   /// Uses an image while it is open.
   interface ImageAction {
-    void run(BlockDevice device, int sectorBytes) throws StorageSystemException, IOException;
+    void run(BlockDevice device, int sectorBytes) throws IOException;
   }
 
   /// Exports a backup over NBD.
@@ -44,10 +43,10 @@ public record BackupAccessService(
   /// @param socket null for a temporary one
   /// @param writable whether to accept writes, which are discarded at the end
   /// @param onReady receives the NBD URI
-  /// @throws StorageSystemException if the repository cannot be opened or the backup does not exist
+  /// @throws StorageException if the repository cannot be opened or the backup does not exist
   /// @throws IOException if the socket or a temporary file cannot be created
   public void export(String name, @Nullable Path socket, boolean writable, Consumer<String> onReady)
-      throws StorageSystemException, IOException {
+      throws IOException {
     withImage(
         name,
         (device, _) -> {
@@ -65,7 +64,7 @@ public record BackupAccessService(
   ///
   /// @param partition null if the volume has no partition table, or one partition
   /// @param keyFile of an encrypted volume; null for those that this host knows
-  /// @throws StorageSystemException if the repository cannot be opened or the backup does not exist
+  /// @throws StorageException if the repository cannot be opened or the backup does not exist
   /// @throws IOException if the backup has no such file system, or it cannot be mounted
   public void mount(
       String name,
@@ -73,7 +72,7 @@ public record BackupAccessService(
       @Nullable Integer partition,
       @Nullable Path keyFile,
       Runnable onReady)
-      throws StorageSystemException, IOException {
+      throws IOException {
     AttachmentService.requireRoot();
     withImage(
         name,
@@ -89,13 +88,12 @@ public record BackupAccessService(
         });
   }
 
-  void withImage(String name, ImageAction action) throws StorageSystemException, IOException {
+  void withImage(String name, ImageAction action) throws IOException {
     withBackup(name, _ -> action);
   }
 
   /// Like [#withImage], for an action that depends on the selected backup.
-  void withBackup(String name, Function<VolumeBackup, ImageAction> actions)
-      throws StorageSystemException, IOException {
+  void withBackup(String name, Function<VolumeBackup, ImageAction> actions) throws IOException {
     try (var session = options.open(context, "")) {
       var backup = BackupService.select(context, session, session.list(), name);
       var action = actions.apply(backup);

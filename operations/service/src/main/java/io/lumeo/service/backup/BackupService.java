@@ -4,6 +4,7 @@ import io.lumeo.agent.backup.LastBackupRecorder;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeService;
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.ClusterBackupPath;
@@ -19,7 +20,6 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -84,10 +84,9 @@ public record BackupService(ServiceContext context) {
 
   /// Measures a repository by listing its files.
   ///
-  /// @throws StorageSystemException if it is missing or inaccessible
+  /// @throws StorageException if it is missing or inaccessible
   /// @throws IOException if the configuration is unreadable or invalid
-  public RepositoryUsage usage(RepositoryOptions options)
-      throws StorageSystemException, IOException {
+  public RepositoryUsage usage(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       return RepositoryUsage.of(session.store());
     }
@@ -96,29 +95,27 @@ public record BackupService(ServiceContext context) {
   /// Opens or creates a repository, and adds it to the configuration.
   ///
   /// @param reason for the configuration history; may be empty
-  /// @throws StorageSystemException if the name is in use, the store is inaccessible or the
-  ///   password is wrong
+  /// @throws StorageException if the name is in use, the store is inaccessible or the password is
+  ///   wrong
   /// @throws IOException if the configuration cannot be updated
-  public RepositoryView addRepository(RepositorySpec spec, String reason)
-      throws StorageSystemException, IOException {
+  public RepositoryView addRepository(RepositorySpec spec, String reason) throws IOException {
     return new RepositoryConfigEditor(context).add(spec, reason);
   }
 
   /// Removes a repository from the configuration. Its backups stay.
   ///
-  /// @throws StorageSystemException if it does not exist, or a policy uses it
+  /// @throws StorageException if it does not exist, or a policy uses it
   /// @throws IOException if the configuration cannot be updated
-  public RepositoryView removeRepository(String name, String reason)
-      throws StorageSystemException, IOException {
+  public RepositoryView removeRepository(String name, String reason) throws IOException {
     return new RepositoryConfigEditor(context).remove(name, reason);
   }
 
   /// Opens a repository or creates it, even in place of a lost one, and returns its address.
   ///
-  /// @throws StorageSystemException if the store is inaccessible, the password is wrong, or earlier
+  /// @throws StorageException if the store is inaccessible, the password is wrong, or earlier
   ///   backups went to another repository than the one that is there
   /// @throws IOException if the configuration is unreadable or invalid
-  public String initialize(RepositoryOptions options) throws StorageSystemException, IOException {
+  public String initialize(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       if (ResticRepository.exists(session.store())) {
         session.catalog().requireExpected(session.store());
@@ -135,12 +132,12 @@ public record BackupService(ServiceContext context) {
   /// Accepts the repository that is now at an address, although earlier backups went to another.
   /// Returns the address.
   ///
-  /// @throws StorageSystemException if it cannot be opened
+  /// @throws StorageException if it cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public String trust(RepositoryOptions options) throws StorageSystemException, IOException {
+  public String trust(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       if (!session.catalog().read().destinations().containsKey(session.store().name())) {
-        throw new StorageSystemException.NotFound(
+        throw new StorageException.NotFound(
             "the selected system has not used %s; select the one that backs up there with --dir or --config"
                 .formatted(session.store().name()));
       }
@@ -154,15 +151,15 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param retention the Object Lock to set; or null
   /// @param salvage whether to replace unreadable data by zeroes instead of failing
-  /// @throws StorageSystemException if the source does not exist, the repository is missing or
-  ///   different, or the backup fails
+  /// @throws StorageException if the source does not exist, the repository is missing or different,
+  ///   or the backup fails
   /// @throws IOException if the audit log cannot be written
   public BackupReport create(
       RepositoryOptions options,
       StorageAddress address,
       @Nullable ObjectLockRequest retention,
       boolean salvage)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(address));
     try (var session = options.open(context, address.system())) {
       return new ManualBackup(context, session, found)
@@ -174,9 +171,9 @@ public record BackupService(ServiceContext context) {
 
   /// Lists the backups.
   ///
-  /// @throws StorageSystemException if the repository cannot be opened
+  /// @throws StorageException if the repository cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public BackupList list(RepositoryOptions options) throws StorageSystemException, IOException {
+  public BackupList list(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       var listing = session.list();
       int others = listing.otherSnapshots().size();
@@ -204,11 +201,11 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param options its repository may be a [ClusterBackupPath], which selects that backup
   /// @param names empty for everything in the repository, including restic's own snapshots
-  /// @throws StorageSystemException if the repository cannot be opened or a backup does not exist
+  /// @throws StorageException if the repository cannot be opened or a backup does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public VerificationReport verify(
       RepositoryOptions options, List<String> names, RepositoryChecker.DataSample sample)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var path = ClusterBackupPath.parse(options.repository());
     var repository = path.map(ClusterBackupPath::repository).orElse(options.repository());
     try (var session = options.withRepository(repository).open(context, "");
@@ -237,7 +234,7 @@ public record BackupService(ServiceContext context) {
   /// @param volume the new volume's name; null for its original name if that is free, and otherwise
   ///   for no volume
   /// @param salvage whether to leave out damaged data instead of failing
-  /// @throws StorageSystemException if the backup is missing or damaged, or does not fit
+  /// @throws StorageException if the backup is missing or damaged, or does not fit
   /// @throws IOException if the target is invalid or the audit log cannot be written
   public RestoreReport restore(
       RepositoryOptions options,
@@ -245,7 +242,7 @@ public record BackupService(ServiceContext context) {
       SnapshotCopyDestination target,
       @Nullable String volume,
       boolean salvage)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var session = options.open(context, "")) {
       return new VolumeRestore(context, session.repository(), target, salvage)
           .run(select(context, session, session.list(), name), volume);
@@ -254,10 +251,9 @@ public record BackupService(ServiceContext context) {
 
   /// Deletes backups permanently, after confirmation, and returns their names.
   ///
-  /// @throws StorageSystemException if the repository is locked or a backup does not exist
+  /// @throws StorageException if the repository is locked or a backup does not exist
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public List<String> forget(RepositoryOptions options, List<String> names)
-      throws StorageSystemException, IOException {
+  public List<String> forget(RepositoryOptions options, List<String> names) throws IOException {
     try (var session = options.open(context, "")) {
       var listing = session.list();
       var chosen = find(session, listing, names);
@@ -285,10 +281,9 @@ public record BackupService(ServiceContext context) {
 
   /// Frees the data that no backup uses.
   ///
-  /// @throws StorageSystemException if the repository is locked or a backup is damaged
+  /// @throws StorageException if the repository is locked or a backup is damaged
   /// @throws IOException if the audit log cannot be written
-  public RepositoryPruner.PruneResult prune(RepositoryOptions options)
-      throws StorageSystemException, IOException {
+  public RepositoryPruner.PruneResult prune(RepositoryOptions options) throws IOException {
     context.requester().stop().arm();
     try (var session = options.open(context, "");
         var progress = context.progress(ProgressActivity.STEPS)) {
@@ -307,10 +302,9 @@ public record BackupService(ServiceContext context) {
   /// number.
   ///
   /// @param all whether to remove the other locks too, after confirmation
-  /// @throws StorageSystemException.Busy if a lock remains
+  /// @throws StorageException.Busy if a lock remains
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public int unlock(RepositoryOptions options, boolean all)
-      throws StorageSystemException, IOException {
+  public int unlock(RepositoryOptions options, boolean all) throws IOException {
     try (var session = options.open(context, "")) {
       var repository = session.repository();
       if (all) {
@@ -328,7 +322,7 @@ public record BackupService(ServiceContext context) {
 
   /// Checks the password of an existing repository, or else creates one, unless this is a dry run.
   static void openOrCreate(ServiceContext context, RepositorySession session)
-      throws StorageSystemException {
+      throws StorageException {
     session.password();
     if (ResticRepository.exists(session.store())) {
       context.warn("using the existing repository " + session.repository().name());
@@ -341,7 +335,7 @@ public record BackupService(ServiceContext context) {
   /// to the volume's history.
   static VolumeBackup select(
       ServiceContext context, RepositorySession session, BackupListing listing, String name)
-      throws StorageSystemException {
+      throws StorageException {
     var catalog = session.catalog().read();
     var matching =
         listing.filter(
@@ -376,7 +370,7 @@ public record BackupService(ServiceContext context) {
                   unknown.backups().stream()
                       .anyMatch(
                           backup -> names.inventory().volume(backup.snapshotUuid()).isPresent()));
-    } catch (StorageSystemException | IOException _) {
+    } catch (IOException _) {
       return false; // a restore must not depend on the system that it replaces
     }
   }
@@ -384,7 +378,7 @@ public record BackupService(ServiceContext context) {
   /// The names of backups by their IDs. A full ID also selects a snapshot that is unreadable.
   private Map<ResticId, String> find(
       RepositorySession session, BackupListing listing, List<String> names)
-      throws StorageSystemException {
+      throws StorageException {
     var found = new LinkedHashMap<ResticId, String>();
     for (var name : names) {
       var unreadable = ResticId.parse(name).filter(listing.unreadable()::containsKey);
@@ -399,28 +393,27 @@ public record BackupService(ServiceContext context) {
   }
 
   private static ResticId findClusterBackup(BackupListing listing, ClusterBackupPath path)
-      throws StorageSystemException {
+      throws StorageException {
     var found = listing.otherSnapshots().stream().filter(path::matches).findAny();
     if (found.isPresent()) {
       return found.get().id();
     }
     if (!listing.unreadable().isEmpty()) {
-      throw new StorageSystemException.Damaged(
+      throw new StorageException.Damaged(
           "cannot find %s because a backup is unreadable; verify all of %s to see the damage"
               .formatted(path.name(), listing.repository()));
     }
-    throw new StorageSystemException.NotFound(
+    throw new StorageException.NotFound(
         "%s has no backup named %s".formatted(listing.repository(), path.name()));
   }
 
   /// A machine without storage can use a repository too.
-  private boolean hasState() throws StorageSystemException, IOException {
+  private boolean hasState() throws IOException {
     return Files.isWritable(context.stateDirectory(""));
   }
 
   /// Updates the systems that show a backup which is gone or damaged.
-  private void updateTags(RepositorySession session, BackupListing listing)
-      throws StorageSystemException, IOException {
+  private void updateTags(RepositorySession session, BackupListing listing) throws IOException {
     var catalog = session.catalog().read();
     var id = session.id();
     var good =
@@ -454,7 +447,7 @@ public record BackupService(ServiceContext context) {
                 (system, change) -> context.changes(configuration).change(system, author, change))
             .update(session, listing);
         context.refresh(host.name());
-      } catch (StorageSystemException | IOException failure) {
+      } catch (IOException failure) {
         context.warn(
             "the volumes of %s may still show a backup that is gone or damaged: %s"
                 .formatted(name, failure.getMessage()));
@@ -467,7 +460,7 @@ public record BackupService(ServiceContext context) {
       RepositorySession session,
       String action,
       ChangeService.UnplannedChange<T> change)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var author = context.author();
     context.requester().setAudited(true);
     return context

@@ -15,7 +15,6 @@ import io.lumeo.service.config.FileConfigurationStore;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,7 +47,7 @@ record ConfigurationRecovery(
       RepositorySession session,
       RecoveryManifest manifest,
       SnapshotCopyDestination target)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var importer = new ConfigurationImporter(manifest.configuration(), manifest.system());
     var host =
         target.needsPool()

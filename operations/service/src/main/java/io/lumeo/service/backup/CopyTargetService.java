@@ -7,7 +7,6 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,11 +27,11 @@ public record CopyTargetService(LocalServiceContext context) {
   ///
   /// @param target a directory, a configured name, or `HOST:GROUP/POOL`
   /// @param name of the copy; null for that of the snapshot
-  /// @throws StorageSystemException if the source does not exist or the transfer fails
+  /// @throws StorageException if the source does not exist or the transfer fails
   /// @throws IOException if the target is invalid or the audit log cannot be written
   public SnapshotCopyReport copy(
       StorageAddress source, String target, @Nullable String name, boolean salvage)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
 
     rejectImageFile(found, target);
@@ -44,10 +43,9 @@ public record CopyTargetService(LocalServiceContext context) {
 
   /// Compares the copies in a pool with their source snapshots.
   ///
-  /// @throws StorageSystemException if the comparison fails
+  /// @throws StorageException if the comparison fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotOperationResults compare(StorageAddress source, String target)
-      throws StorageSystemException, IOException {
+  public SnapshotOperationResults compare(StorageAddress source, String target) throws IOException {
 
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     var retry = RemedyAction.COMPARE_COPIES.of(found.name());

@@ -14,7 +14,6 @@ import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.RestorePath;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.Closeable;
 import java.io.IOException;
@@ -89,10 +88,10 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   /// Lists a directory.
   ///
   /// @param partition null if the volume has at most one, or to list them
-  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws StorageException if the snapshot or backup cannot be read
   /// @throws IOException if the caller is not root, or there is no such file system or directory
   public DirectoryListing list(FileSource source, @Nullable Integer partition, String path)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var partitions = new ArrayList<PartitionEntry>();
     var entries = new ArrayList<FileEntry>();
     withImage(
@@ -127,10 +126,10 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
 
   /// Describes a regular file or a directory.
   ///
-  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws StorageException if the snapshot or backup cannot be read
   /// @throws IOException if the caller is not root, or there is no such regular file or directory
   public FileEntry find(FileSource source, @Nullable Integer partition, String path)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found = new ArrayList<FileEntry>();
     withRoot(source, partition, root -> found.add(entry(resolveContent(root, path))));
     return found.getFirst();
@@ -138,10 +137,10 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
 
   /// Writes a regular file, or a directory as a tar archive in which links remain links.
   ///
-  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws StorageException if the snapshot or backup cannot be read
   /// @throws IOException if the caller is not root, or there is no such regular file or directory
   public void write(FileSource source, @Nullable Integer partition, String path, OutputStream out)
-      throws StorageSystemException, IOException {
+      throws IOException {
     withRoot(
         source,
         partition,
@@ -161,7 +160,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   /// @param path see [RestorePath]
   /// @param target its new path, or an existing directory to put it in
   /// @param keepsPrivileges see [UntrustedFileCopy]
-  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws StorageException if the snapshot or backup cannot be read
   /// @throws IOException if the caller is not root, the file does not exist, or its new path does
   public Path restore(
       FileSource.InBackup source,
@@ -169,7 +168,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
       String path,
       Path target,
       boolean keepsPrivileges)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var name = Path.of("/", path).normalize().getFileName();
     var result =
         (Files.isDirectory(target) && name != null ? target.resolve(name) : target)
@@ -222,7 +221,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
           .list(null, false, volume -> volume.uuid().equals(uuid)).volumes().rows().stream()
               .flatMap(row -> row.mountPoints().stream())
               .toList();
-    } catch (StorageSystemException | IOException failure) {
+    } catch (IOException failure) {
       context.warn(
           "cannot find the volume's mount point, so the path starts at its root: "
               + failure.getMessage());
@@ -269,7 +268,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
         throw new InterruptedIOException("interrupted");
       }
       if (process.exitValue() != 0) {
-        throw new StorageException.Failed(
+        throw new StorageException.Unavailable(
             "cannot restore %s: %s"
                 .formatted(
                     result,
@@ -312,7 +311,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
       }
       archive.transferTo(out);
       if (process.onExit().join().exitValue() != 0) {
-        throw new StorageException.Failed(
+        throw new StorageException.Unavailable(
             "cannot read all files in %s; verify the snapshot or backup"
                 .formatted(HumanFormat.sanitize(path)));
       }
@@ -322,7 +321,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   }
 
   private void withRoot(FileSource source, @Nullable Integer partition, PathAction action)
-      throws StorageSystemException, IOException {
+      throws IOException {
     withImage(
         source,
         (device, sectorBytes) ->
@@ -343,7 +342,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   }
 
   private void withImage(FileSource source, BackupAccessService.ImageAction action)
-      throws StorageSystemException, IOException {
+      throws IOException {
     AttachmentService.requireRoot();
     switch (source) {
       case FileSource.InSnapshot(var address) ->

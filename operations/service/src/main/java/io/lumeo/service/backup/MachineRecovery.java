@@ -24,8 +24,6 @@ import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.pool.NewPoolValidator;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
@@ -78,7 +76,7 @@ final class MachineRecovery {
       RepositorySession session,
       SnapshotCopyDestination target,
       RecoveryOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     this.context = context;
     this.session = session;
     this.target = target;
@@ -100,7 +98,7 @@ final class MachineRecovery {
             backup -> tags.contains(VolumeTags.restoredFrom(backup.id())));
   }
 
-  RecoveryReport run() throws StorageSystemException, IOException {
+  RecoveryReport run() throws IOException {
     if (!options.volumesOnly()) {
       session.repository().requireAuthentic(); // its configuration has hooks and grants
     }
@@ -128,9 +126,9 @@ final class MachineRecovery {
     for (var volume : plan.volumes()) {
       try {
         results.add(restoreVolume(plan, volume));
-      } catch (StorageSystemException.Cancelled | StorageSystemException.Unreachable stop) {
+      } catch (StorageException.Cancelled | StorageException.Unavailable stop) {
         throw stop;
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         fail(volume.name(), failure);
       }
     }
@@ -160,7 +158,7 @@ final class MachineRecovery {
         List.copyOf(nextSteps));
   }
 
-  private RecoveryPlan plan() throws StorageSystemException, IOException {
+  private RecoveryPlan plan() throws IOException {
     if (target.needsPool()) {
       return RecoveryPlan.of(selection, restore, Optional.empty(), List.of(), options);
     }
@@ -184,7 +182,7 @@ final class MachineRecovery {
   /// Comes first, so that no interruption leaves a rehearsal that can write to the original's
   /// backups.
   private void recordAdoption(RecoveryPlan plan, Optional<ConfigurationRecovery> configuration)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var policies = new ArrayList<String>();
     if (configuration.isPresent()) {
       policies.addAll(configuration.get().parse().policyIds());
@@ -209,8 +207,7 @@ final class MachineRecovery {
                 : pending.with(policies, histories));
   }
 
-  private Path stateDirectory(Optional<ConfigurationRecovery> configuration)
-      throws StorageSystemException, IOException {
+  private Path stateDirectory(Optional<ConfigurationRecovery> configuration) throws IOException {
     var own = context.stateDirectory(target.system()); // creates that of a new pool, as private
     return configuration.isPresent() ? configuration.get().parse().state() : own;
   }
@@ -242,7 +239,7 @@ final class MachineRecovery {
       if (context.dryRun()) {
         fail(
             "",
-            new StorageSystemException.OutOfSpace(
+            new StorageException.OutOfSpace(
                 message + "; choose a larger disk", neededBytes - freeBytes));
       }
     } else if (context.dryRun()) {
@@ -266,27 +263,26 @@ final class MachineRecovery {
         .forEach(message ->
             fail(
                 "",
-                new StorageSystemException.Damaged(
+                new StorageException.Damaged(
                     message + "; it may be a newer backup of one of these volumes")));
     selection
         .inconsistent()
         .forEach(backup ->
             fail(
                 backup.volume(),
-                new StorageSystemException.Damaged(
+                new StorageException.Damaged(
                     "the volumes of its group have no backups from one point in time, so %s may not match the others; check the application's data"
                         .formatted(describe(backup)))));
     if (selection.manifest().isEmpty()) {
       fail(
           CONFIGURATION,
-          new StorageSystemException.Damaged(
+          new StorageException.Damaged(
               "no backup has readable properties, so only the data is restored"));
     }
   }
 
   /// Empty if there is none, or if it is not valid here.
-  private Optional<ConfigurationRecovery> planConfiguration()
-      throws StorageSystemException, IOException {
+  private Optional<ConfigurationRecovery> planConfiguration() throws IOException {
     var manifest =
         selection
             .manifest()
@@ -301,7 +297,7 @@ final class MachineRecovery {
     } catch (StorageException invalid) {
       fail(
           CONFIGURATION,
-          new StorageSystemException.Refused(
+          new StorageException.Refused(
               "not restored, because then %s; restic can read its files from /recovery.json in any backup"
                   .formatted(invalid.getMessage())));
       return Optional.empty();
@@ -309,7 +305,7 @@ final class MachineRecovery {
   }
 
   private OperationResult restoreVolume(RecoveryPlan plan, PlannedVolume volume)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var name = volume.name();
     var backup = volume.backup();
     var dryRun =
@@ -376,7 +372,7 @@ final class MachineRecovery {
   }
 
   /// No policy would ever free their space. Those that a repetition needs stay.
-  private void deleteBases(RecoveryPlan plan) throws StorageSystemException, IOException {
+  private void deleteBases(RecoveryPlan plan) throws IOException {
     var there = restore.openTarget();
     var bases =
         restored.values().stream()
@@ -395,7 +391,7 @@ final class MachineRecovery {
                 .change(
                     there.host().system(), context.author(), new Change.Delete(snapshot.uuid()));
           }
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           context.warn("snapshot %s was kept: %s".formatted(snapshot.name(), failure.getMessage()));
         }
       }
@@ -422,7 +418,7 @@ final class MachineRecovery {
   }
 
   private void install(RecoveryPlan plan, Optional<ConfigurationRecovery> configuration)
-      throws StorageSystemException, IOException {
+      throws IOException {
     approve(configuration.map(ConfigurationRecovery::accessSettings).orElse(List.of()));
     var host = context.open(target.system()).host();
     var directory =
@@ -471,8 +467,7 @@ final class MachineRecovery {
 
   /// Lets the next backups join those of the original volumes, which count for the new ones until
   /// then.
-  private void continueHistory(ManagedHost host, BackupCatalog catalog)
-      throws StorageSystemException, IOException {
+  private void continueHistory(ManagedHost host, BackupCatalog catalog) throws IOException {
     var versions = selection.ancestors().stream().map(VolumeBackup::version).toList();
     catalog.inherit(versions);
     if (options.adopt()) {
@@ -489,13 +484,13 @@ final class MachineRecovery {
   }
 
   /// This installation's volumes that the recovery has not restored.
-  private List<Volume> otherVolumes(ManagedHost opened) throws StorageSystemException, IOException {
+  private List<Volume> otherVolumes(ManagedHost opened) throws IOException {
     var volumes = new ArrayList<>(opened.system().basicInventory().volumes());
     for (var configuration : context.findConfiguration(target.system()).stream().toList()) {
       for (var host : configuration.hosts()) {
         try {
           volumes.addAll(context.open(configuration, host).system().basicInventory().volumes());
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           context.warn(
               "assuming that %s has none of the original volumes: %s"
                   .formatted(host.name(), failure.getMessage()));
@@ -539,7 +534,7 @@ final class MachineRecovery {
                           .command()
                       + " # if the original is gone; until then this is a rehearsal, which makes no backups"));
     } catch (IOException e) {
-      fail(CONFIGURATION, IoExceptionMapper.map("write " + plan.file(), e));
+      fail(CONFIGURATION, StorageException.withContext("write " + plan.file(), e));
     }
   }
 
@@ -570,11 +565,11 @@ final class MachineRecovery {
                 .formatted(volume.name(), mountPoint));
       }
     } catch (IOException e) {
-      fail(volume.name(), IoExceptionMapper.map("add %s to fstab".formatted(mountPoint), e));
+      fail(volume.name(), StorageException.withContext("add %s to fstab".formatted(mountPoint), e));
     }
   }
 
-  private void fail(String object, StorageSystemException failure) {
+  private void fail(String object, StorageException failure) {
     results.add(OperationResult.of(target.system(), object, new JobActionResult.Failed(failure)));
   }
 

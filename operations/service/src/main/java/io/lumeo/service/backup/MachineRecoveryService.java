@@ -1,8 +1,8 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import java.io.IOException;
 import java.time.Instant;
@@ -52,12 +52,12 @@ public record MachineRecoveryService(LocalServiceContext context) {
 
   /// Recovers a system, after confirmation of its programs and mounts.
   ///
-  /// @throws StorageSystemException if the repository or the target is unusable, the selection is
+  /// @throws StorageException if the repository or the target is unusable, the selection is
   ///   ambiguous, or the work is cancelled
   /// @throws IOException if the caller declines or the audit log cannot be written
   public RecoveryReport recover(
       RepositoryOptions repository, SnapshotCopyDestination target, RecoveryOptions options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var session = repository.open(context, "")) {
       return new MachineRecovery(context, session, target, options).run();
     }

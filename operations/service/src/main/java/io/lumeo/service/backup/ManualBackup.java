@@ -4,6 +4,7 @@ import io.lumeo.agent.backup.LastBackupRecorder;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.runs.BackupRun;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.SnapshotUploader;
 import io.lumeo.copies.backup.VolumeBackup;
@@ -13,7 +14,6 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,10 +28,10 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
   /// @param state the directory of the lock that keeps overlapping runs from deleting each other's
   ///   snapshots
   BackupService.BackupReport run(@Nullable ObjectLockRequest retention, Path state, boolean salvage)
-      throws StorageSystemException, IOException {
+      throws IOException {
     SnapshotCopyRun.checkReadable(found.host());
     if (retention != null && !ObjectStores.isBucket(session.address())) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "only an S3 bucket supports Object Lock; omit --lock-for");
     }
     session.password();
@@ -65,7 +65,7 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
         }
         try {
           new LastBackupRecorder(source.host(), audit.applier()).update(session, session.list());
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           context.warn(
               "the backup is complete, but its volume will not show it: " + failure.getMessage());
         }
@@ -80,7 +80,7 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
   }
 
   /// A configured repository must exist.
-  private boolean needsRepository() throws StorageSystemException {
+  private boolean needsRepository() throws StorageException {
     return session.catalog().requireExpected(session.store()).isEmpty()
         && found.configuration().stream()
             .flatMap(all -> all.allRepositories().stream())
@@ -89,7 +89,7 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
 
   private SnapshotUploader.UploadResult upload(
       SnapshotCopyRun audit, ResolvedSnapshot source, @Nullable ObjectLockRequest retention)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       context.requester().setAudited(true);
       return new BackupRun(audit, found.configuration())
@@ -103,7 +103,7 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
     }
   }
 
-  private OperationResult dryRun() throws StorageSystemException {
+  private OperationResult dryRun() throws StorageException {
     if (needsRepository()) {
       return found.dryRun(
           "create the repository %s and back up all data".formatted(session.store().name()));

@@ -12,7 +12,6 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -64,12 +63,12 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
   /// Starts a migration, or catches up if it is already in progress.
   ///
   /// @param name the new volume's name; null to keep the name
-  /// @throws StorageSystemException if the volume cannot be migrated to the target
+  /// @throws StorageException if the volume cannot be migrated to the target
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
   public MigrationStartResult start(
       StorageAddress address, String target, @Nullable String name, String schedule)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var configuration = migrations.store().read();
     var names = context.readConfigured(address.system());
     var volume = names.volume(address.path());
@@ -107,8 +106,7 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
   }
 
   private SnapshotCopyDestination destination(
-      StorageAddress address, String target, Configuration configuration)
-      throws StorageSystemException, IOException {
+      StorageAddress address, String target, Configuration configuration) throws IOException {
     return configuration.hosts().stream().anyMatch(host -> host.name().equals(target))
         ? new SnapshotCopyDestination(target, Optional.empty())
         : SnapshotCopyDestination.parse(
@@ -119,7 +117,7 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
   /// it to the policies and growth rules for all hosts.
   private Target target(
       SnapshotCopyDestination destination, @Nullable String name, Configuration configuration)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var system = destination.system();
     var directory =
         StorageAddress.directoryOf(system).map(path -> path.toAbsolutePath().normalize());
@@ -144,19 +142,18 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
 
   private void checkSame(
       Endpoints endpoints, SnapshotCopyDestination destination, @Nullable String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var migration = endpoints.migration();
     if (destination.needsPool()
         || (name != null && !name.equals(migration.settings().name()))
         || !isSamePool(endpoints, target(destination, name, endpoints.configuration()))) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "the volume is already being migrated to %s; finish or cancel that migration first"
               .formatted(migration.destination()));
     }
   }
 
-  private static boolean isSamePool(Endpoints endpoints, Target wanted)
-      throws StorageSystemException {
+  private static boolean isSamePool(Endpoints endpoints, Target wanted) throws StorageException {
     return wanted
             .host()
             .location()

@@ -11,6 +11,7 @@ import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.migration.VolumeMigrator.Target;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
@@ -25,7 +26,6 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.policy.PolicyService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -71,11 +71,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<MigrationStatus> list() throws IOException {
     var rows = new ArrayList<MigrationStatus>();
-    var failures = new ArrayList<StorageSystemException>();
+    var failures = new ArrayList<StorageException>();
     for (var migration : VolumeMigration.allOf(store.read())) {
       try {
         rows.add(status(migration));
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         context.warn("%s: %s".formatted(migration.id(), failure.getMessage()));
         rows.add(MigrationStatus.of(migration, MigrationStatus.State.UNKNOWN));
         failures.add(failure);
@@ -86,20 +86,19 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
   /// Reads a migration's status from both hosts.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public MigrationStatus status(VolumeMigration migration)
-      throws StorageSystemException, IOException {
+  public MigrationStatus status(VolumeMigration migration) throws IOException {
     return endpoints(migration).status();
   }
 
   /// Checks both pools, adds the policy, and takes the first snapshot.
   ///
-  /// @throws StorageSystemException if the volume cannot be migrated to the target
+  /// @throws StorageException if the volume cannot be migrated to the target
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
   public StartedMigration start(StorageAddress volume, Target target, String schedule)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var migrator = migrator(ProgressMonitor.none(), false);
     var names = context.readConfigured(volume.system());
     var proposal = migrator.propose(names, volume.path(), target, schedule, context.random());
@@ -118,12 +117,12 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @param stop a command that stops the writer
   /// @param timeout how long to wait until the volume is unused
   /// @return empty in a dry run
-  /// @throws StorageSystemException if the volume stays in use or the cutover fails
+  /// @throws StorageException if the volume stays in use or the cutover fails
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
   public Optional<MigrationResult> finish(
       VolumeMigration migration, Optional<CommandHook> stop, Duration timeout)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     requireNoReference(migration);
     var endpoints = endpoints(migration);
     if (context.dryRun()) {
@@ -142,12 +141,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// Deletes the copies and snapshots of a migration, after confirmation.
   ///
   /// @param name of the migration in that confirmation
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public CancelledMigration cancel(VolumeMigration migration, String name)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var endpoints = endpoints(migration);
     if (context.dryRun()) {
       migrator(ProgressMonitor.none(), false).checkRemovable(migration);
@@ -160,8 +158,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   }
 
   /// Takes a snapshot. Returns the bytes copied, or null if an agent copies it.
-  @Nullable Long catchUp(Endpoints endpoints)
-      throws StorageSystemException, IOException, InterruptedException {
+  @Nullable Long catchUp(Endpoints endpoints) throws IOException, InterruptedException {
     if (!context.hasAgent(endpoints.configuration())) {
       context.warn(
           "taking and transferring a snapshot; if interrupted, run the same command to resume");
@@ -180,13 +177,13 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     return null;
   }
 
-  Endpoints endpoints(VolumeMigration migration) throws StorageSystemException, IOException {
+  Endpoints endpoints(VolumeMigration migration) throws IOException {
     return Endpoints.of(new ServiceMigrationContext(false), store.read(), migration);
   }
 
   private <T> T run(
       Endpoints endpoints, boolean audits, VolumeMigrator.Work<VolumeMigrator, T> work)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     try (var progress = context.progress(ProgressActivity.MIGRATION)) {
       return work.with(migrator(progress, audits));
     } finally {
@@ -199,8 +196,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
   /// Neither can follow by itself: the new system may be on another host, where a policy's hooks
   /// would then run.
-  private void requireNoReference(VolumeMigration migration)
-      throws StorageSystemException, IOException {
+  private void requireNoReference(VolumeMigration migration) throws IOException {
     PersistentMounts.requireNone(migration.settings().volume());
     var old = migration.source();
     var to = migration.policy().copies().getFirst();
@@ -220,7 +216,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
                           && to.pool().stream()
                               .allMatch(pool -> one.pool().matches(pool.replaceFirst("/.*", ""))));
       if (policy.enabled() && policy.migration().isEmpty() && namesOld && !selectsNew) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "policy '%s' names %s, and would no longer protect it; change, pause or remove that policy first, and give the new volume one afterwards"
                 .formatted(policy.id(), old.name()));
       }
@@ -262,8 +258,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     }
 
     @Override
-    public void edit(String verb, String policy, VolumeMigrator.Edit edit)
-        throws StorageSystemException, IOException {
+    public void edit(String verb, String policy, VolumeMigrator.Edit edit) throws IOException {
       new PolicyService(context)
           .edit(
               store,
@@ -272,14 +267,12 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     }
 
     @Override
-    public void checkWritable(List<ConfigSourceFile> sources)
-        throws StorageSystemException, IOException {
+    public void checkWritable(List<ConfigSourceFile> sources) throws IOException {
       store.checkWritable(sources);
     }
 
     @Override
-    public ManagedHost open(Configuration configuration, HostSettings host)
-        throws StorageSystemException, IOException {
+    public ManagedHost open(Configuration configuration, HostSettings host) throws IOException {
       return context.open(configuration, host);
     }
 
@@ -293,7 +286,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     /// log must be closed before the configuration is changed.
     @Override
     public <T> T within(Endpoints endpoints, VolumeMigrator.Work<JobRunContext, T> work)
-        throws StorageSystemException, IOException, InterruptedException {
+        throws IOException, InterruptedException {
       context.requester().setAudited(audits);
       try (var workspace = context.workspace(Optional.of(endpoints.configuration()))) {
         return work.with(workspace.runContext(endpoints.source()));

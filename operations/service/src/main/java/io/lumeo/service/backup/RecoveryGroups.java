@@ -1,5 +1,6 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.settings.BackupSettings;
@@ -8,7 +9,6 @@ import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.backup.BackupGroup;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.VolumeBackup;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,7 +29,7 @@ record RecoveryGroups(
     Optional<RecoveryManifest> manifest, List<VolumeBackup> backups, Instant now) {
   /// Replaces each volume's newest backup by that of its newest complete group.
   void apply(RecoverySelection selection, Predicate<VolumeBackup> isRestored)
-      throws StorageSystemException {
+      throws StorageException {
     var active = activePolicies();
     var all = selection.machine().isPresent() ? backups : inferGroups(selection, active);
     var byId = all.stream().collect(Collectors.toMap(VolumeBackup::id, backup -> backup));
@@ -73,7 +73,7 @@ record RecoveryGroups(
   /// One for each policy, the newest first. A group that is partly restored precedes all others.
   private List<List<VolumeBackup>> newestGroups(
       Map<BackupGroup, List<VolumeBackup>> complete, Predicate<VolumeBackup> isRestored)
-      throws StorageSystemException {
+      throws StorageException {
     Predicate<List<VolumeBackup>> isBegun = group -> group.stream().anyMatch(isRestored);
     var groups = new ArrayList<List<VolumeBackup>>();
     for (var ofPolicy :

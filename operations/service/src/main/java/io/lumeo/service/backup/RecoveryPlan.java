@@ -1,5 +1,6 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.RecoveryManifest;
@@ -11,7 +12,6 @@ import io.lumeo.service.backup.MachineRecoveryService.RecoveryOptions;
 import io.lumeo.service.pool.PoolSpec;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -64,7 +64,7 @@ record RecoveryPlan(
       Optional<Pool> pool,
       List<Volume> others,
       RecoveryOptions options)
-      throws StorageSystemException {
+      throws StorageException {
     var uuids = others.stream().map(Volume::uuid).collect(Collectors.toSet());
     // In a shared history, each volume's backups would displace the other's.
     var histories =

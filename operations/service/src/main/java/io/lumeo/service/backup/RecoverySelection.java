@@ -1,10 +1,10 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.VolumeBackup;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.Timeline;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -55,7 +55,7 @@ record RecoverySelection(
       Instant cutoff,
       @Nullable String from,
       Predicate<VolumeBackup> isRestored)
-      throws StorageSystemException {
+      throws StorageException {
     var head = head(listing, from, restore);
     var lineage =
         listing
@@ -94,7 +94,7 @@ record RecoverySelection(
           .ifPresent(newest::add);
     }
     if (newest.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "%s has no backup that old; the oldest is from %s"
               .formatted(
                   listing.repository(),
@@ -192,8 +192,7 @@ record RecoverySelection(
 
   /// The last backup of the only source whose volumes no other has taken over.
   private static VolumeBackup head(
-      BackupListing listing, @Nullable String from, VolumeRestore restore)
-      throws StorageSystemException {
+      BackupListing listing, @Nullable String from, VolumeRestore restore) throws StorageException {
     var sources =
         new TreeMap<>(
             listing.backups().stream().collect(Collectors.groupingBy(RecoverySelection::sourceOf)));
@@ -218,7 +217,7 @@ record RecoverySelection(
       }
     }
     if (heads.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           sources.isEmpty()
               ? "%s has no backup of a volume".formatted(listing.repository())
               : "%s has no backup from that host; it has: %s"
@@ -235,7 +234,7 @@ record RecoverySelection(
       heads.addAll(continued);
     }
     if (heads.size() > 1) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "%s has backups from several systems, or from copies of one; choose with --from: %s"
               .formatted(listing.repository(), describe(heads)));
     }

@@ -1,6 +1,7 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.configuration.ConfigListEditor;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
@@ -9,7 +10,6 @@ import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -23,8 +23,7 @@ import java.util.stream.Stream;
 /// Adds and removes named repositories. Their secrets go to private files in the state directory,
 /// which outlast them: one may be the last copy of a password.
 record RepositoryConfigEditor(ServiceContext context) {
-  RepositoryView add(RepositorySpec spec, String reason)
-      throws StorageSystemException, IOException {
+  RepositoryView add(RepositorySpec spec, String reason) throws IOException {
     if (!ObjectStores.isBucket(spec.address())) {
       context.requireHostAccess("add a repository in a directory");
     } else if (spec.accessKeyId() == null) {
@@ -46,7 +45,7 @@ record RepositoryConfigEditor(ServiceContext context) {
       keys.putAll(spec.accessKeys(secrets));
       if (store.read().allRepositories().stream()
           .anyMatch(other -> other.name().equals(spec.name()))) {
-        throw new StorageSystemException.AlreadyExists(
+        throw new StorageException.AlreadyExists(
             "repository '%s' already exists; choose another name".formatted(spec.name()));
       }
       var preview = editor(store.sources()).add(keys);
@@ -72,7 +71,7 @@ record RepositoryConfigEditor(ServiceContext context) {
     }
   }
 
-  RepositoryView remove(String name, String reason) throws StorageSystemException, IOException {
+  RepositoryView remove(String name, String reason) throws IOException {
     var store = context.configurationStore("");
     synchronized (store.monitor()) {
       var before = store.editor();
@@ -85,7 +84,7 @@ record RepositoryConfigEditor(ServiceContext context) {
                   .findFirst()
                   .orElseThrow());
       if (!view.policies().isEmpty()) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "repository '%s' is used by the policies %s; remove them first, or change them with --stop-backup"
                 .formatted(name, String.join(", ", view.policies())));
       }

@@ -3,6 +3,7 @@ package io.lumeo.service.backup;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.RepositorySettings;
@@ -11,7 +12,6 @@ import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,16 +56,14 @@ public record RepositoryOptions(
 
   /// The password from these options, or else from restic's variables.
   ///
-  /// @throws StorageSystemException if there is none, or it is unreadable
-  public String password(Function<String, Optional<String>> environment)
-      throws StorageSystemException {
+  /// @throws StorageException if there is none, or it is unreadable
+  public String password(Function<String, Optional<String>> environment) throws StorageException {
     return RepositoryPassword.read(passwordFile, passwordCommand, environment);
   }
 
   /// Opens the repository's store with the configuration and catalog of a system. The caller closes
   /// it.
-  RepositorySession open(ServiceContext context, String system)
-      throws StorageSystemException, IOException {
+  RepositorySession open(ServiceContext context, String system) throws IOException {
     var settings =
         resolve(
             context
@@ -98,12 +96,11 @@ public record RepositoryOptions(
         repository, passwordFile, passwordCommand, uploadLimit, includeDeleted, allowsAddress);
   }
 
-  private RepositorySettings resolve(List<RepositorySettings> configured)
-      throws StorageSystemException {
+  private RepositorySettings resolve(List<RepositorySettings> configured) throws StorageException {
     var shown = HumanFormat.sanitize(repository);
     var named = configured.stream().filter(one -> one.name().equals(repository)).toList();
     if (named.size() > 1) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "policies use the name '%s' for different repositories; specify the address"
               .formatted(shown));
     }
@@ -115,7 +112,7 @@ public record RepositoryOptions(
         || (!configured.isEmpty()
             && repository.matches("[\\w-]+")
             && !Files.exists(Path.of(repository, "config")))) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "no repository is named '%s'; configured repositories: %s%s"
               .formatted(
                   shown,
@@ -127,7 +124,7 @@ public record RepositoryOptions(
                   allowsAddress ? "; for a directory, write ./" + shown : ""));
     }
     if (repository.matches("[^/:]+@[^/]+")) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "'%1$s' names a backup where the repository is expected; check the order of the arguments, or write ./%1$s for a directory"
               .formatted(shown));
     }

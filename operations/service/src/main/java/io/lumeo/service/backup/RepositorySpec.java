@@ -2,10 +2,10 @@ package io.lumeo.service.backup;
 
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.objects.ObjectStores;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -57,18 +57,18 @@ public record RepositorySpec(
         uploadLimit);
   }
 
-  RepositorySettings settings() throws StorageSystemException.InvalidArgument {
+  RepositorySettings settings() throws StorageException.InvalidArgument {
     if (!name.matches(RepositorySettings.NAME_PATTERN)) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "invalid repository name '%s'; use lowercase letters, digits, '_' and '-'"
               .formatted(HumanFormat.sanitize(name)));
     }
     if ((accessKeyId == null) != (secretAccessKey == null)) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "specify both the S3 access key and its secret, or neither");
     }
     if (!password.reveal().matches("\\S(\\P{Cc}*\\S)?")) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "the password must be one line, without white space at its ends");
     }
     return new RepositorySettings(

@@ -1,9 +1,9 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.restic.ResticRepository;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ public record RepositoryUsage(long sizeBytes, @Nullable Long freeBytes) {
   /// Nobody waits out an outage for a size, as a backup does.
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(3);
 
-  static RepositoryUsage of(ObjectStore store) throws StorageSystemException {
+  static RepositoryUsage of(ObjectStore store) throws StorageException {
     long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
     store.reportRetriesTo(
         new ProgressMonitor() {
@@ -32,16 +32,16 @@ public record RepositoryUsage(long sizeBytes, @Nullable Long freeBytes) {
         });
     try {
       return measure(store);
-    } catch (StorageSystemException.Cancelled _) {
-      throw new StorageSystemException.Unreachable(
+    } catch (StorageException.Cancelled _) {
+      throw new StorageException.Unavailable(
           "%s does not answer; check its address and the network".formatted(store.name()));
     }
   }
 
-  private static RepositoryUsage measure(ObjectStore store) throws StorageSystemException {
+  private static RepositoryUsage measure(ObjectStore store) throws StorageException {
     // An empty mount point would show the free space of the wrong disk.
     if (!ResticRepository.exists(store)) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "the repository %s is missing; check that its disk is mounted".formatted(store.name()));
     }
     long bytes = 0;

@@ -1,10 +1,10 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.SalvagedSnapshotView;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeDamage;
@@ -20,16 +20,16 @@ import java.util.List;
 /// @param damage the ranges that have zeroes or wrong data in the result; empty if it is exact
 record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
   interface Transfer<T> {
-    T of(ResolvedSnapshot source) throws StorageSystemException, IOException;
+    T of(ResolvedSnapshot source) throws IOException;
   }
 
   /// @param salvages false to fail instead, with the advice to salvage
   static <T> SalvageTransfer<T> run(
       ServiceContext context, ResolvedSnapshot source, boolean salvages, Transfer<T> transfer)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try {
       return new SalvageTransfer<>(transfer.of(source), List.of());
-    } catch (StorageSystemException.CommandFailed | StorageSystemException.Unreachable failure) {
+    } catch (StorageException.CommandFailed | StorageException.Unavailable failure) {
       var snapshot = current(source, failure);
       if (!salvages) {
         if (!VolumeDamage.rangesOf(snapshot).isEmpty()) {
@@ -64,8 +64,8 @@ record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
         .toList();
   }
 
-  private static Volume current(ResolvedSnapshot source, StorageSystemException failure)
-      throws StorageSystemException {
+  private static Volume current(ResolvedSnapshot source, StorageException failure)
+      throws StorageException {
     try {
       return source
           .host()
@@ -73,7 +73,7 @@ record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
           .basicInventory()
           .volume(source.snapshot().uuid())
           .orElse(source.snapshot());
-    } catch (StorageSystemException unreachable) {
+    } catch (StorageException unreachable) {
       failure.addSuppressed(unreachable);
       throw failure;
     }

@@ -2,6 +2,7 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.backup.ScrubRun;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.configuration.settings.ScrubSettings;
@@ -15,7 +16,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,11 +42,10 @@ public record ScrubService(ServiceContext context) {
   /// Scrubs a pool. Damage is a result, not a failure. A dry run only reports it.
   ///
   /// @param address its path may be empty if the system has only one thin pool
-  /// @throws StorageSystemException if the pool does not support the mode or is inaccessible
+  /// @throws StorageException if the pool does not support the mode or is inaccessible
   /// @throws IOException if the caller declines, or the configuration or the audit log is
   ///   inaccessible
-  public ScrubReport scrub(StorageAddress address, ScrubSpec spec)
-      throws StorageSystemException, IOException {
+  public ScrubReport scrub(StorageAddress address, ScrubSpec spec) throws IOException {
 
     var handle = context.open(address.system());
     var host = handle.host();
@@ -97,7 +96,7 @@ public record ScrubService(ServiceContext context) {
   }
 
   private List<RepositorySettings> resolve(List<RepositoryOptions> chosen, String system)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var repositories = new ArrayList<RepositorySettings>();
     for (var options : chosen) {
       try (var session = options.open(context, system)) {
@@ -108,7 +107,7 @@ public record ScrubService(ServiceContext context) {
   }
 
   private List<RepositorySettings> withPassword(
-      List<RepositorySettings> repositories, ScrubSpec spec) throws StorageSystemException {
+      List<RepositorySettings> repositories, ScrubSpec spec) throws StorageException {
     if (spec.passwordFile() == null && spec.passwordCommand() == null) {
       return repositories;
     }

@@ -16,7 +16,6 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.service.pool.NewPoolValidator;
 import io.lumeo.service.pool.PoolSpec;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,11 +36,10 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
   /// Parses a target.
   ///
   /// @param retry the caller's command without its target, for suggestions
-  /// @throws StorageSystemException if the system cannot be opened
+  /// @throws StorageException if the system cannot be opened
   /// @throws IOException if the target is unknown or cannot store snapshots
   public static SnapshotCopyDestination parse(
-      String text, Remedy retry, StorageSystemLocator locator)
-      throws StorageSystemException, IOException {
+      String text, Remedy retry, StorageSystemLocator locator) throws IOException {
     var command = retry.command();
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
       throw new StorageException.InvalidArgument(
@@ -84,17 +82,16 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
 
   /// Like [#parse], with [#DEFAULT] for null.
   ///
-  /// @throws StorageSystemException if the system cannot be opened
+  /// @throws StorageException if the system cannot be opened
   /// @throws IOException if the target is unknown or cannot store snapshots
   public static SnapshotCopyDestination parseOrDefault(
-      @Nullable String text, Remedy retry, LocalServiceContext context)
-      throws StorageSystemException, IOException {
+      @Nullable String text, Remedy retry, LocalServiceContext context) throws IOException {
     return text == null ? DEFAULT : parse(text, retry, context.locator());
   }
 
   /// A bare word could also be a directory or an SSH host, so only a configured name is accepted.
   private static SnapshotCopyDestination configured(String name, StorageSystemLocator locator)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {
       return new SnapshotCopyDestination(name, Optional.empty());
     }
@@ -140,7 +137,7 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
 
   /// Reads the pool. Messages use the system name that the user typed, since every directory's own
   /// name is `local`.
-  SnapshotCopyTarget open(ServiceContext context) throws StorageSystemException, IOException {
+  SnapshotCopyTarget open(ServiceContext context) throws IOException {
     var host = context.open(system).host();
     var named =
         new HostSettings(system.isEmpty() ? host.name() : system, host.settings().location());

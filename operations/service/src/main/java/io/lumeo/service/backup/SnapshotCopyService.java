@@ -2,6 +2,7 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.problem.RemedyAction;
@@ -12,7 +13,6 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.Timeline;
@@ -33,14 +33,14 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   /// Copies a snapshot, or a new snapshot of a volume. A directory without a pool gets one.
   ///
   /// @param name of the copy; null for that of the snapshot
-  /// @throws StorageSystemException if the source does not exist or is busy, or the transfer fails
+  /// @throws StorageException if the source does not exist or is busy, or the transfer fails
   /// @throws IOException if the pool cannot be created or the audit log cannot be written
   public SnapshotCopyReport copy(
       VolumeLookup source,
       SnapshotCopyDestination destination,
       @Nullable String name,
       boolean salvage)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return copy(ResolvedSnapshot.find(context, source), destination, name, salvage);
   }
 
@@ -49,7 +49,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
       SnapshotCopyDestination destination,
       @Nullable String name,
       boolean salvage)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var results = new ArrayList<OperationResult>();
     var state = context.stateDirectory(found.names().system());
     var catalog = new BackupCatalog(state, context::warn);
@@ -58,7 +58,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             .map(path -> "pool " + path.toAbsolutePath().normalize());
     if (destination.needsPool()) {
       if (catalog.read().destinations().containsKey(directory.orElseThrow())) {
-        throw new StorageSystemException.NotFound(
+        throw new StorageException.NotFound(
             "the pool in %s, which earlier copies went to, is missing"
                 .formatted(destination.system()),
             RemedyAction.SERVE_POOL
@@ -109,7 +109,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             results,
             new SnapshotCopyReport.CopyLocation(
                 new StorageAddress(target.host().name(), path), sourcePool(source)));
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         warnIfTaken(found, source);
         throw failure;
       }
@@ -118,15 +118,15 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
 
   /// Compares all copies of a volume with their source snapshots, and marks those that differ.
   ///
-  /// @throws StorageSystemException if the source does not exist or the comparison fails
+  /// @throws StorageException if the source does not exist or the comparison fails
   /// @throws IOException if the audit log cannot be written
   public SnapshotOperationResults compare(VolumeLookup source, SnapshotCopyDestination destination)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return compare(ResolvedSnapshot.find(context, source), destination);
   }
 
   SnapshotOperationResults compare(ResolvedSnapshot found, SnapshotCopyDestination destination)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var target = destination.open(context);
     if (context.dryRun()) {
       return found.report(found.dryRun("compare it with its copies on " + target.host().name()));
@@ -148,10 +148,10 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   }
 
   private SnapshotCopyResult transfer(SnapshotCopyRun run, SnapshotCopyRun.Job job, Volume snapshot)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var key = snapshot.origin() + " " + job.to().pool().uuid();
     if (!running.add(key)) {
-      throw new StorageSystemException.Busy(
+      throw new StorageException.Busy(
           "another snapshot of this volume is being copied to %s; wait for that copy to finish"
               .formatted(job.to().host().name()));
     }
@@ -166,8 +166,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   }
 
   private OperationResult dryRun(
-      SnapshotCopyRun run, ResolvedSnapshot found, SnapshotCopyRun.Job job)
-      throws StorageSystemException, IOException {
+      SnapshotCopyRun run, ResolvedSnapshot found, SnapshotCopyRun.Job job) throws IOException {
     var target = job.to();
     var warnings = SnapshotCopyRun.planWarnings(found.host(), found.snapshot(), target);
     if (!found.snapshot().isSnapshot()) {
@@ -197,7 +196,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
 
   private static SnapshotCopyRun.Job job(
       ResolvedSnapshot found, SnapshotCopyTarget target, String holder, @Nullable String name)
-      throws StorageSystemException {
+      throws StorageException {
     return SnapshotCopyRun.Job.of(
         found.host(),
         found.inventory(),

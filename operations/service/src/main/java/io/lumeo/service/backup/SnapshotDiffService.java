@@ -14,7 +14,6 @@ import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.vm.RangeChannelDevice;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.RbdAddress;
@@ -62,16 +61,16 @@ public record SnapshotDiffService(
   }
 
   private interface Comparison<T> {
-    T with(StorageAddress target) throws StorageSystemException, IOException;
+    T with(StorageAddress target) throws IOException;
   }
 
   /// Lists the ranges that differ between two snapshots on one system, from their mappings.
   ///
   /// @param to a snapshot or volume; null for the volume of `from`
-  /// @throws StorageSystemException if either does not exist, or the system cannot compare them
+  /// @throws StorageException if either does not exist, or the system cannot compare them
   /// @throws IOException if they are backups, or on different systems
   public List<ChangedExtent> blocks(StorageAddress from, @Nullable StorageAddress to)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (isRepository(from.system()) || (to != null && isRepository(to.system()))) {
       throw new StorageException.InvalidArgument("backups can be compared only by their files");
     }
@@ -91,10 +90,10 @@ public record SnapshotDiffService(
   /// Lists the ranges in which a snapshot differs from a base.
   ///
   /// @param base a snapshot; null for an empty volume
-  /// @throws StorageSystemException if either does not exist, or the system cannot compare them
+  /// @throws StorageException if either does not exist, or the system cannot compare them
   /// @throws IOException if they are on different systems
   public List<ChangedExtent> blocksOf(StorageAddress snapshot, @Nullable StorageAddress base)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (base != null) {
       VolumeLookup.requireSameSystem(snapshot, base);
     }
@@ -108,11 +107,11 @@ public record SnapshotDiffService(
   /// @param from a snapshot, or `REPOSITORY:BACKUP`
   /// @param to the same, or a volume; null for the volume of `from`
   /// @return sorted by path
-  /// @throws StorageSystemException if either does not exist or cannot be read
+  /// @throws StorageException if either does not exist or cannot be read
   /// @throws IOException if the caller is not root, or either has no file system that can be
   ///   mounted
   public List<FileChange> files(StorageAddress from, @Nullable StorageAddress to)
-      throws StorageSystemException, IOException {
+      throws IOException {
     AttachmentService.requireRoot();
     context.requester().stop().arm();
     var target = to == null ? volumeOf(from) : to;
@@ -134,8 +133,7 @@ public record SnapshotDiffService(
     return changes;
   }
 
-  private StorageAddress volumeOf(StorageAddress snapshot)
-      throws StorageSystemException, IOException {
+  private StorageAddress volumeOf(StorageAddress snapshot) throws IOException {
     if (isRepository(snapshot.system())) {
       throw new StorageException.InvalidArgument(
           "%s is a backup; also specify the volume, snapshot or backup to compare it with"
@@ -150,8 +148,7 @@ public record SnapshotDiffService(
 
   /// A volume may be written meanwhile, so a temporary snapshot takes its place. If this process is
   /// killed, the next comparison deletes that snapshot.
-  private <T> T compare(StorageAddress target, Comparison<T> comparison)
-      throws StorageSystemException, IOException {
+  private <T> T compare(StorageAddress target, Comparison<T> comparison) throws IOException {
     if (isRepository(target.system())
         || context.read(
             target.system(), (_, names) -> names.volumeOrSnapshot(target.path()).isSnapshot())) {
@@ -175,8 +172,7 @@ public record SnapshotDiffService(
     }
   }
 
-  private Map<FileKey, String> list(StorageAddress address)
-      throws StorageSystemException, IOException {
+  private Map<FileKey, String> list(StorageAddress address) throws IOException {
     var files = new HashMap<FileKey, String>();
     BackupAccessService.ImageAction action =
         (device, sectorBytes) -> list(address.toString(), device, sectorBytes, files);
@@ -191,7 +187,7 @@ public record SnapshotDiffService(
     return files;
   }
 
-  private boolean isRepository(String system) throws StorageSystemException, IOException {
+  private boolean isRepository(String system) throws IOException {
     return (!system.isEmpty()
             && context
                 .findConfiguration("")
@@ -209,7 +205,7 @@ public record SnapshotDiffService(
 
   /// Ceph streams an image from its start for every backward seek, so QEMU reads that instead.
   static void withSnapshot(ResolvedSnapshot found, BackupAccessService.ImageAction action)
-      throws StorageSystemException, IOException {
+      throws IOException {
     SnapshotCopyRun.checkReadable(found.host());
     var system = found.host().system();
     var snapshot = found.snapshot();
@@ -274,7 +270,7 @@ public record SnapshotDiffService(
             new TreeMap<>(attributes).values().toString());
       }
     } catch (UncheckedIOException e) {
-      throw new StorageException.Failed("cannot list the files: " + e.getMessage(), e);
+      throw new StorageException.Unavailable("cannot list the files: " + e.getMessage(), e);
     }
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -39,11 +39,11 @@ record TransferSnapshots(
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   static Change.CreateSnapshot creation(ResolvedSnapshot source, String destination, Instant now)
-      throws StorageSystemException {
+      throws StorageException {
     var volume = source.snapshot();
     var pool = source.inventory().pool(volume.pool()).orElseThrow();
     if (!pool.isThin()) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "%s is not a thin volume, so its changed blocks are not tracked; move it to a thin pool, or copy its files"
               .formatted(source.name()));
     }
@@ -60,7 +60,7 @@ record TransferSnapshots(
   }
 
   /// Excludes other transfers of the volume to this destination.
-  PoolLockManager.@Nullable HeldLock lock(Path state) throws StorageSystemException {
+  PoolLockManager.@Nullable HeldLock lock(Path state) throws StorageException {
     return source.snapshot().isSnapshot()
         ? null
         : new PoolLockManager(state)
@@ -68,13 +68,13 @@ record TransferSnapshots(
                 "transfer-" + Sha256.hex(source.snapshot().uuid() + destination).substring(0, 16),
                 source.name())
             .orElseThrow(() ->
-                new StorageSystemException.Busy(
+                new StorageException.Busy(
                     "the same operation on %s is still running; wait until it has finished"
                         .formatted(source.name())));
   }
 
   /// Returns the snapshot to transfer, and adds its creation to the results.
-  ResolvedSnapshot take(List<OperationResult> results) throws StorageSystemException {
+  ResolvedSnapshot take(List<OperationResult> results) throws StorageException {
     if (source.snapshot().isSnapshot()) {
       return source;
     }
@@ -92,7 +92,7 @@ record TransferSnapshots(
   }
 
   /// Deletes those of earlier transfers that are not needed. The trash would keep their space.
-  void delete(Predicate<Volume> isUnneeded) throws StorageSystemException {
+  void delete(Predicate<Volume> isUnneeded) throws StorageException {
     if (source.snapshot().isSnapshot()) {
       return;
     }
@@ -111,7 +111,7 @@ record TransferSnapshots(
           && isUnneeded.test(snapshot)) {
         try {
           applier.applyOrThrow(source.host().system(), new Change.Delete(snapshot.uuid()));
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           context.warn(
               "snapshot %s of an earlier transfer was not deleted: %s"
                   .formatted(snapshot.name(), failure.getMessage()));

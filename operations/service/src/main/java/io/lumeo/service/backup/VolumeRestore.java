@@ -4,6 +4,9 @@ import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.BackupImage;
@@ -17,9 +20,6 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.StorageAddress;
@@ -48,8 +48,7 @@ record VolumeRestore(
     SnapshotCopyDestination destination,
     boolean salvage) {
   /// See [BackupService#restore].
-  BackupService.RestoreReport run(VolumeBackup backup, @Nullable String volume)
-      throws StorageSystemException, IOException {
+  BackupService.RestoreReport run(VolumeBackup backup, @Nullable String volume) throws IOException {
     if (backup.salvaged()) {
       context.warn(describeSalvage(backup));
     }
@@ -120,7 +119,7 @@ record VolumeRestore(
     }
   }
 
-  SnapshotCopyTarget openTarget() throws StorageSystemException, IOException {
+  SnapshotCopyTarget openTarget() throws IOException {
     try {
       var there = destination.open(context);
       SnapshotCopyRun.checkReadable(there.host());
@@ -134,10 +133,10 @@ record VolumeRestore(
   }
 
   /// Empty if the backup has none or, with a warning, if it is damaged.
-  Optional<RecoveryManifest> manifest(VolumeBackup backup) throws StorageSystemException {
+  Optional<RecoveryManifest> manifest(VolumeBackup backup) throws StorageException {
     try {
       return RecoveryManifest.read(BlobReader.open(repository, ProgressMonitor.none()), backup);
-    } catch (StorageSystemException.Damaged damage) {
+    } catch (StorageException.Damaged damage) {
       context.warn(
           "cannot read the properties in backup %s: %s"
               .formatted(backup.name(), damage.getMessage()));
@@ -156,7 +155,7 @@ record VolumeRestore(
       SnapshotCopyTarget there,
       Change.CreateClone clone,
       Optional<RecoveryManifest.VolumeProperties> properties)
-      throws StorageSystemException {
+      throws StorageException {
     var system = there.host().system();
     var name = clone.name();
     var change = clone;
@@ -185,7 +184,7 @@ record VolumeRestore(
         var extended = property.apply(change);
         var _ = system.plan(extended);
         change = extended;
-      } catch (Refused | StorageSystemException.Unsupported refusal) {
+      } catch (Refused | StorageException.Unsupported refusal) {
         context.warn("a property of %s was not restored: %s".formatted(name, refusal.getMessage()));
       }
     }
@@ -205,7 +204,7 @@ record VolumeRestore(
                   new Change.SetVolumeOptions(
                       created.getFirst(), new TreeMap<>(Map.of(option.name(), value))));
         }
-      } catch (Refused | StorageSystemException.Unsupported refusal) {
+      } catch (Refused | StorageException.Unsupported refusal) {
         context.warn(
             "%s=%s of %s was not restored: %s"
                 .formatted(option.name(), value, name, refusal.getMessage()));
@@ -216,7 +215,7 @@ record VolumeRestore(
   /// Checks the name before the download, which may take hours.
   static Optional<String> volumeName(
       SnapshotCopyTarget there, VolumeBackup backup, @Nullable String wanted)
-      throws StorageSystemException {
+      throws StorageException {
     var name = wanted == null ? backup.volume() : wanted;
     try {
       var _ =
@@ -240,7 +239,7 @@ record VolumeRestore(
       VolumeBackup backup,
       SnapshotCopyTarget there,
       Consumer<SnapshotDownloader> setUp)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
     try (var progress = context.progress(ProgressActivity.TRANSFER);
         var io = JobIoMeter.start(there.pool().uuid(), "restore", title)) {
@@ -281,9 +280,7 @@ record VolumeRestore(
     return lost.isEmpty()
         ? OperationResult.done(system, object, message)
         : OperationResult.of(
-            system,
-            object,
-            new JobActionResult.Failed(new StorageSystemException.Damaged(message)));
+            system, object, new JobActionResult.Failed(new StorageException.Damaged(message)));
   }
 
   static String describeIntegrity(List<VolumeRange> lost) {

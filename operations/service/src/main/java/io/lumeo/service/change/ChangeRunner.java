@@ -3,13 +3,13 @@ package io.lumeo.service.change;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
@@ -47,40 +47,37 @@ public final class ChangeRunner {
   public interface InventoryFunction<T> {
     /// Builds the value.
     ///
-    /// @throws StorageSystemException if a name cannot be resolved
+    /// @throws StorageException if a name cannot be resolved
     /// @throws IOException if the request is invalid
-    T apply(VolumeNameResolver names) throws StorageSystemException, IOException;
+    T apply(VolumeNameResolver names) throws IOException;
   }
 
   /// Applies one change, or plans it in a dry run.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult runOne(
-      ServiceContext context, String system, InventoryFunction<Change> change)
-      throws StorageSystemException, IOException {
+      ServiceContext context, String system, InventoryFunction<Change> change) throws IOException {
     return run(context, system, names -> ChangeSet.of(change.apply(names)));
   }
 
   /// Applies changes in order until one fails, or plans them in a dry run.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
       ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return run(context, context.open(system), changes);
   }
 
   /// Applies changes, or plans them in a dry run, on a system that is already open.
   ///
-  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws StorageException if the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
       ServiceContext context, StorageSystemHandle target, InventoryFunction<ChangeSet> changes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try {
       return new ChangeRunner(context, target).applyAll(changes);
     } finally {
@@ -90,11 +87,10 @@ public final class ChangeRunner {
 
   /// Runs all checks of a change that the caller will make in several steps, and applies nothing.
   ///
-  /// @throws StorageSystemException if the change is rejected
+  /// @throws StorageException if the change is rejected
   /// @throws IOException if the configuration is inaccessible
   public static ChangeSetResult check(
-      ServiceContext context, StorageSystemHandle target, ChangeSet changes)
-      throws StorageSystemException, IOException {
+      ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);
     runner.dryRun = true;
     return runner.applyAll(_ -> changes);
@@ -103,18 +99,16 @@ public final class ChangeRunner {
   /// Applies the last step after [#check]. The earlier steps have advanced the sequence that the
   /// requester expects.
   ///
-  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws StorageException if the change is rejected or fails
   /// @throws IOException if the audit log cannot be written
   public static ChangeSetResult finish(
-      ServiceContext context, StorageSystemHandle target, ChangeSet changes)
-      throws StorageSystemException, IOException {
+      ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);
     runner.checksSequence = false;
     return runner.applyAll(_ -> changes);
   }
 
-  private ChangeSetResult applyAll(InventoryFunction<ChangeSet> lookup)
-      throws StorageSystemException, IOException {
+  private ChangeSetResult applyAll(InventoryFunction<ChangeSet> lookup) throws IOException {
     apply(inventory -> {
       requester.setAudited(false);
       firstInventory = inventory;
@@ -126,20 +120,19 @@ public final class ChangeRunner {
       for (var next : all.changes().subList(1, all.changes().size())) {
         apply(_ -> next);
       }
-    } catch (StorageSystemException | IOException failure) {
+    } catch (IOException failure) {
       requester.onPartialCompletion(new ChangeSetResult(results));
       throw failure;
     }
     return report(all);
   }
 
-  private void apply(ChangeRequest.ChangeFactory factory)
-      throws StorageSystemException, IOException {
+  private void apply(ChangeRequest.ChangeFactory factory) throws IOException {
     results.add(PlanProgress.runWithRetries(requester, progress -> attempt(factory, progress)));
   }
 
   private ChangeResult attempt(ChangeRequest.ChangeFactory factory, PlanProgress progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var system = target.host().system();
     var change =
         new ChangeRequest(system, context.author(), factory)
@@ -161,7 +154,7 @@ public final class ChangeRunner {
   }
 
   private AdmissionCheck.Verdict admit(StorageSystem system, Change change)
-      throws StorageSystemException {
+      throws StorageException {
     var verdict =
         ManualChangeChecks.of(context, target.host().name(), target.configuration())
             .check(system, change);

@@ -2,6 +2,7 @@ package io.lumeo.service.change;
 
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.runs.VolumeSelection;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.BackupSettings;
@@ -12,9 +13,7 @@ import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,8 +29,8 @@ import java.util.function.Predicate;
 public record EffectAuthorizer(ServiceContext context) {
   /// Authorizes a change of storage.
   ///
-  /// @throws StorageSystemException.Denied if the caller may not have its effect
-  public void authorize(StorageSystem system, Change change) throws StorageSystemException {
+  /// @throws StorageException.Denied if the caller may not have its effect
+  public void authorize(StorageSystem system, Change change) throws StorageException {
     var name =
         change instanceof Change.CreateClone clone
             ? clone.name()
@@ -54,10 +53,9 @@ public record EffectAuthorizer(ServiceContext context) {
   /// Authorizes an edit of policies. It asks for confirmation if existing backups get another
   /// retention.
   ///
-  /// @throws StorageSystemException.Denied if the caller may not have its effect
+  /// @throws StorageException.Denied if the caller may not have its effect
   /// @throws IOException if the caller declines
-  public void authorize(Configuration before, Configuration after)
-      throws StorageSystemException, IOException {
+  public void authorize(Configuration before, Configuration after) throws IOException {
     for (var policy : after.policies()) {
       var old = before.policies().stream().filter(one -> one.id().equals(policy.id())).findFirst();
       if (old.isPresent()
@@ -89,8 +87,8 @@ public record EffectAuthorizer(ServiceContext context) {
 
   /// Authorizes a manual run of a policy.
   ///
-  /// @throws StorageSystemException.Denied if the caller may not have its effect
-  public void authorizeRun(PolicySettings policy) throws StorageSystemException {
+  /// @throws StorageException.Denied if the caller may not have its effect
+  public void authorizeRun(PolicySettings policy) throws StorageException {
     if (policy.backups().stream().anyMatch(EffectAuthorizer::keepsByCount)) {
       requireAdministrator(
           "run policy '%s', because each run can delete an older backup".formatted(policy.id()));
@@ -100,11 +98,11 @@ public record EffectAuthorizer(ServiceContext context) {
   /// Authorizes the effect of a new name or new tags on the selectors of policies. Operators may
   /// back up any volume anyway.
   ///
-  /// @throws StorageSystemException.Denied if hooks or replication would get data that they did not
-  ///   get before
+  /// @throws StorageException.Denied if hooks or replication would get data that they did not get
+  ///   before
   public void authorizeSelection(
       List<PolicySettings> policies, String host, StorageSystem system, Change change)
-      throws StorageSystemException {
+      throws StorageException {
     var guarded = policies.stream().filter(EffectAuthorizer::hasHooksOrCopies).toList();
     if (guarded.isEmpty() || context.requester().isAdministrator()) {
       return;
@@ -146,8 +144,8 @@ public record EffectAuthorizer(ServiceContext context) {
 
   /// Authorizes a scrub.
   ///
-  /// @throws StorageSystemException.Denied if the caller may not have its effect
-  public void authorize(ScrubMode mode) throws StorageSystemException {
+  /// @throws StorageException.Denied if the caller may not have its effect
+  public void authorize(ScrubMode mode) throws StorageException {
     if (mode == ScrubMode.REPAIR_COPIES || mode == ScrubMode.ACCEPT) {
       requireAdministrator("accept damage or repair its copies");
     }
@@ -156,7 +154,7 @@ public record EffectAuthorizer(ServiceContext context) {
   /// A policy knows its backups by its ID, so a new one inherits those of a removed namesake.
   private void authorizeRetention(
       Configuration configuration, PolicySettings policy, BackupSettings settings)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var catalog = new BackupCatalog(configuration.state(), context::warn);
     var contents = catalog.read();
     if (contents.owned().isEmpty()) {
@@ -178,7 +176,7 @@ public record EffectAuthorizer(ServiceContext context) {
       affected =
           "%s in %s"
               .formatted(HumanFormat.count(backups.size(), "existing backup"), settings.name());
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       affected =
           "any earlier backups of a policy '%s' in %s, which cannot be listed (%s)"
               .formatted(policy.id(), settings.name(), failure.getMessage());
@@ -189,9 +187,9 @@ public record EffectAuthorizer(ServiceContext context) {
             .formatted(policy.id(), String.join(", ", settings.retention().describe()), affected));
   }
 
-  private void requireAdministrator(String effect) throws StorageSystemException.Denied {
+  private void requireAdministrator(String effect) throws StorageException.Denied {
     if (!context.requester().isAdministrator()) {
-      throw new StorageSystemException.Denied(
+      throw new StorageException.Denied(
           "only an administrator can %s; ask one to do it".formatted(effect));
     }
   }
@@ -223,13 +221,13 @@ public record EffectAuthorizer(ServiceContext context) {
     return backups.retention().last() > 1;
   }
 
-  private static boolean isMountedAtBoot(String name) throws StorageSystemException {
+  private static boolean isMountedAtBoot(String name) throws StorageException {
     try {
       return Files.isReadable(FstabFile.SYSTEM.file())
           && FstabFile.SYSTEM.entries().stream()
               .anyMatch(entry -> entry.source().replaceFirst(".*[:/]", "").equals(name));
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read " + FstabFile.SYSTEM.file(), e);
+      throw StorageException.withContext("read " + FstabFile.SYSTEM.file(), e);
     }
   }
 }

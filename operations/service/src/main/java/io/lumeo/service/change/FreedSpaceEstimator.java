@@ -1,11 +1,11 @@
 package io.lumeo.service.change;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
@@ -44,7 +44,7 @@ public final class FreedSpaceEstimator {
           bytes == null
               ? unknown + "this system cannot measure it"
               : "%s would free %s".formatted(action, HumanFormat.bytes(bytes)));
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       // A pool that is too full to be measured needs the deletion most.
       return Optional.of(unknown + failure.getMessage());
     }

@@ -2,10 +2,10 @@ package io.lumeo.service.change;
 
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.monitoring.OverProvisioningGuard;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class ManualChangeChecks {
 
   private static AdmissionCheck.Verdict checkLimits(
       ServiceContext context, Configuration configuration, StorageSystem system, Change change)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return context.withState(
           configuration,
@@ -40,7 +40,7 @@ public final class ManualChangeChecks {
               new OverProvisioningGuard(configuration, samples)
                   .check(system.inventory(), change, context.now()));
     } catch (IOException e) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot read the agent's usage samples: " + e.getMessage());
     }
   }

@@ -1,10 +1,10 @@
 package io.lumeo.service.change;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.UserInteraction;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -24,26 +24,25 @@ final class PlanProgress implements ProgressMonitor {
 
   @FunctionalInterface
   interface PlanAttempt<T> {
-    T run(PlanProgress progress) throws StorageSystemException, IOException;
+    T run(PlanProgress progress) throws IOException;
   }
 
   /// Runs the work. An attempt that finds its object busy has changed nothing, so it is repeated.
-  static <T> T runWithRetries(UserInteraction requester, PlanAttempt<T> work)
-      throws StorageSystemException, IOException {
+  static <T> T runWithRetries(UserInteraction requester, PlanAttempt<T> work) throws IOException {
     var retries = new RetryWindow(requester.busyTimeout(), RETRY_INTERVAL);
     while (true) {
       try (var listener = requester.progress(ProgressActivity.STEPS)) {
         return work.run(new PlanProgress(requester, listener));
-      } catch (StorageSystemException.Busy busy) {
+      } catch (StorageException.Busy busy) {
         if (requester.busyTimeout().isZero()
             || requester.stop().isRequested()
             || !retries.awaitNextAttempt()) {
           throw busy;
         }
-      } catch (StorageSystemException.Cancelled cancelled) {
+      } catch (StorageException.Cancelled cancelled) {
         throw requester.timeout() == null || requester.stop().isRequested()
             ? cancelled
-            : new StorageSystemException.TimedOut("timed out: " + cancelled.getMessage());
+            : new StorageException.TimedOut("timed out: " + cancelled.getMessage());
       }
     }
   }

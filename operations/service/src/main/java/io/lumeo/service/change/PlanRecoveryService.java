@@ -1,12 +1,12 @@
 package io.lumeo.service.change;
 
 import io.lumeo.agent.change.ChangeResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanView;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
@@ -17,9 +17,9 @@ import java.util.Optional;
 public record PlanRecoveryService(LocalServiceContext context) {
   /// Lists the interrupted plans, without opening the state database.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<PlanView> list(String system) throws StorageSystemException, IOException {
+  public List<PlanView> list(String system) throws IOException {
     return context.locator().locate(system).configured().setup().system().unfinishedPlans().stream()
         .map(PlanView::of)
         .toList();
@@ -27,19 +27,17 @@ public record PlanRecoveryService(LocalServiceContext context) {
 
   /// Returns an interrupted plan.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public PlanView show(String system, String id) throws StorageSystemException, IOException {
+  public PlanView show(String system, String id) throws IOException {
     return PlanView.of(find(context.open(system).host().system(), id));
   }
 
   /// Completes a plan, or with `undo` rolls it back after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult recover(String system, String id, boolean undo)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult recover(String system, String id, boolean undo) throws IOException {
     var target = context.open(system);
     var storage = target.host().system();
     var unfinished = find(storage, id);
@@ -66,13 +64,12 @@ public record PlanRecoveryService(LocalServiceContext context) {
         List.of(new ChangeResult(unfinished.plan(), Optional.empty(), Optional.of(outcome))));
   }
 
-  private static UnfinishedPlan find(StorageSystem system, String id)
-      throws StorageSystemException {
+  private static UnfinishedPlan find(StorageSystem system, String id) throws StorageException {
     return system.unfinishedPlans().stream()
         .filter(unfinished -> unfinished.plan().id().equals(id))
         .findFirst()
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "unfinished plan %s does not exist on %s"
                     .formatted(HumanFormat.sanitize(id), system.name()),
                 RemedyAction.LIST_PLANS.of().withInstruction("see '{command}'")));

@@ -2,6 +2,7 @@ package io.lumeo.service.change;
 
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.VolumeSelection;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -10,7 +11,6 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeSetResult.Deselection;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -90,7 +90,7 @@ record PolicyImpactAnalyzer(String host, Optional<Configuration> configuration) 
       for (var path : paths) {
         selectors.add(PolicyEditor.selector(names, path));
       }
-    } catch (StorageSystemException _) {
+    } catch (StorageException _) {
       return false; // another of its volumes is missing, possibly only temporarily
     }
     return VolumeSelection.selected(host, after, selectors, policy.except()).contains(renamed);

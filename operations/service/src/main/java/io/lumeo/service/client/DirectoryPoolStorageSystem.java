@@ -10,8 +10,6 @@ import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotInspectionReport;
@@ -126,21 +124,20 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  protected <T> T forward(Operation<T> operation) throws StorageSystemException {
+  protected <T> T forward(Operation<T> operation) throws StorageException {
     var server = findServer();
     if (server.isPresent()) {
       return operation.apply(server.get());
     }
     try {
       return operation.apply(local);
-    } catch (StorageSystemException.Busy busy) {
+    } catch (StorageException.Busy busy) {
       // A starting server may have locked the files.
       return operation.apply(awaitServer(busy));
     }
   }
 
-  private RemotePoolStorageSystem awaitServer(StorageSystemException.Busy busy)
-      throws StorageSystemException {
+  private RemotePoolStorageSystem awaitServer(StorageException.Busy busy) throws StorageException {
     var waiting = new RetryWindow(SERVER_START, Duration.ofMillis(100));
     var server = findServer();
     while (server.isEmpty() && local.isHandedOver() && waiting.awaitNextAttempt()) {
@@ -151,7 +148,7 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     return forward(target -> {
       var channel = target.open(volume, parts, writable);
       return target.equals(local) ? new ResumingChannel(channel, volume, parts, writable) : channel;
@@ -161,7 +158,7 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   /// Visits each mapping once, also if a server takes over.
   @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
+      throws StorageException {
     var next = new AtomicLong(range.offset());
     forward(target -> {
       if (next.get() < range.end()) {
@@ -181,19 +178,19 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   /// commands.
   @Override
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     var server = findServer();
     return server.isPresent()
         ? server.get().inspect(request, progress)
         : local.inspect(request, progress);
   }
 
-  private Optional<RemotePoolStorageSystem> findServer() throws StorageSystemException {
+  private Optional<RemotePoolStorageSystem> findServer() throws StorageException {
     try {
       var server = pinnedServer;
       return server.isPresent() ? server : discoverServer();
     } catch (IOException e) {
-      throw IoExceptionMapper.map("reach the pool of " + name(), e);
+      throw StorageException.withContext("reach the pool of " + name(), e);
     }
   }
 
@@ -227,34 +224,34 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     var server = remote;
     return server.isPresent() ? server.get().preview(change) : local.preview(change);
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     return change(target -> target.apply(plan, progress));
   }
 
   @Override
   public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return change(target -> target.resume(unfinished, progress));
   }
 
   @Override
   public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return change(target -> target.undo(unfinished, progress));
   }
 
   /// The caller may rely on the server to audit the change, so there is no fallback to the files.
-  private PlanOutcome change(Operation<PlanOutcome> change) throws StorageSystemException {
+  private PlanOutcome change(Operation<PlanOutcome> change) throws StorageException {
     boolean wasServed = recordsChanges();
     return forward(target -> {
       if (wasServed && target.equals(local)) {
-        throw new StorageSystemException.StalePlan(
+        throw new StorageException.StalePlan(
             "the server for %s stopped after the change was planned; plan again"
                 .formatted(directory));
       }
@@ -279,15 +276,15 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
     }
 
     @Override
-    public void close() throws StorageSystemException {
+    public void close() throws StorageException {
       current.close();
     }
 
     @Override
-    protected <T> T forward(ChannelCall<T> call) throws StorageSystemException {
+    protected <T> T forward(ChannelCall<T> call) throws StorageException {
       try {
         return call.apply(current);
-      } catch (StorageSystemException.Busy busy) {
+      } catch (StorageException.Busy busy) {
         var server = awaitServer(busy);
         if (server
             .inventory()

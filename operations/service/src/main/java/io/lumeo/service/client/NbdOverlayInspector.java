@@ -3,10 +3,10 @@ package io.lumeo.service.client;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.OverlayDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.pools.FileSystemInspector;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -30,7 +30,7 @@ public record NbdOverlayInspector(VolumeFileSystemInspector host, long scratchBy
       BlockDevice device,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var scratch = createTemporary(() -> FileDevice.createTemporary(scratchBytes));
         var overlay = new OverlayDevice(device, scratch);
         var server = createTemporary(() -> TemporaryNbdServer.start(overlay))) {
@@ -51,7 +51,7 @@ public record NbdOverlayInspector(VolumeFileSystemInspector host, long scratchBy
   }
 
   /// Creates a resource that needs temporary files. A failure is not attributed to the pool.
-  private static <T> T createTemporary(ResourceFactory<T> factory) throws StorageSystemException {
+  private static <T> T createTemporary(ResourceFactory<T> factory) throws StorageException {
     try {
       return factory.create();
     } catch (IOException e) {
@@ -59,16 +59,15 @@ public record NbdOverlayInspector(VolumeFileSystemInspector host, long scratchBy
     }
   }
 
-  private static StorageSystemException outOfSpace(IOException cause) {
-    return new StorageSystemException.OutOfSpace(
+  private static StorageException outOfSpace(IOException cause) {
+    return new StorageException.OutOfSpace(
         ("cannot write the inspection's temporary files: %s; free space in the temporary"
                 + " directory, or inspect a clone manually")
-            .formatted(cause.getMessage()),
-        0);
+            .formatted(cause.getMessage()));
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageSystemException {
+  public void removeLeftover(String inspection) throws StorageException {
     host.removeLeftover(inspection);
   }
 }

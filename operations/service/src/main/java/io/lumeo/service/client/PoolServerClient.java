@@ -14,7 +14,6 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -94,16 +93,16 @@ public final class PoolServerClient {
 
   /// The URL of a new link that signs the server's owner in to the console.
   ///
-  /// @throws StorageSystemException if the server is unreachable or returns an error
-  public String signInLink() throws StorageSystemException {
+  /// @throws StorageException if the server is unreachable or returns an error
+  public String signInLink() throws StorageException {
     var path = post("/api/v1/links", null, LoginLinkView.class).path();
     return "http://" + SocketAddressFormatter.format(server.rest()) + path;
   }
 
   /// The server's components that have failed or are stuck.
   ///
-  /// @throws StorageSystemException if the server is unreachable or returns an error
-  public List<Problem> faults() throws StorageSystemException {
+  /// @throws StorageException if the server is unreachable or returns an error
+  public List<Problem> faults() throws StorageException {
     return list("/api/v1/faults", ProblemView.class).stream()
         .map(view ->
             Problem.of(view.code(), view.subject(), view.detail()).withArguments(view.arguments()))
@@ -112,17 +111,17 @@ public final class PoolServerClient {
 
   /// The kernel's status line of the pool.
   ///
-  /// @throws StorageSystemException if the server is unreachable or returns an error
-  public PoolStatusLineView status() throws StorageSystemException {
+  /// @throws StorageException if the server is unreachable or returns an error
+  public PoolStatusLineView status() throws StorageException {
     return get(SYSTEM + "/pools/" + RemoteDriverMessages.OWN + "/status", PoolStatusLineView.class);
   }
 
   /// Runs a long operation on the served pool.
   ///
   /// @param verb the last part of its path
-  /// @throws StorageSystemException if it fails or is canceled
+  /// @throws StorageException if it fails or is canceled
   public <T> T post(String verb, Object request, Class<T> type, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return postWithProgress(
         SYSTEM + "/pools/" + RemoteDriverMessages.OWN + "/" + verb,
         request,
@@ -133,8 +132,8 @@ public final class PoolServerClient {
 
   /// Lists the NBD exports and their clients.
   ///
-  /// @throws StorageSystemException if the server is unreachable or returns an error
-  public List<NbdExportView> exports() throws StorageSystemException {
+  /// @throws StorageException if the server is unreachable or returns an error
+  public List<NbdExportView> exports() throws StorageException {
     var all = new ArrayList<NbdExportView>();
     for (var after = ""; ; after = all.getLast().name()) {
       var page =
@@ -178,13 +177,13 @@ public final class PoolServerClient {
 
   // --- requests
 
-  <T> T get(String path, Class<T> type) throws StorageSystemException {
+  <T> T get(String path, Class<T> type) throws StorageException {
     return exchange(
         false,
         () -> JsonRecordMapper.fromTree(body(http.send("GET", path, null, queryTimeout)), type));
   }
 
-  <T> List<T> list(String path, Class<T> type) throws StorageSystemException {
+  <T> List<T> list(String path, Class<T> type) throws StorageException {
     return exchange(
         false,
         () ->
@@ -192,7 +191,7 @@ public final class PoolServerClient {
   }
 
   /// Posts a short request.
-  <T> T post(String path, @Nullable Object body, Class<T> type) throws StorageSystemException {
+  <T> T post(String path, @Nullable Object body, Class<T> type) throws StorageException {
     return exchange(
         false,
         () -> JsonRecordMapper.fromTree(body(http.send("POST", path, body, queryTimeout)), type));
@@ -206,9 +205,9 @@ public final class PoolServerClient {
       Class<T> type,
       String description,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     if (progress.isCancelled()) {
-      throw new StorageSystemException.Cancelled("stopped before it could " + description);
+      throw new StorageException.Cancelled("stopped before it could " + description);
     }
     return exchange(
         true,
@@ -223,7 +222,7 @@ public final class PoolServerClient {
   }
 
   private static @Nullable Object body(PoolServerTransport.Response response)
-      throws StorageSystemException, InvalidJsonException {
+      throws StorageException, InvalidJsonException {
     if (response.status() >= 400) {
       throw toFailure(JsonRecordMapper.fromTree(response.body(), ErrorResponse.class));
     }
@@ -231,32 +230,31 @@ public final class PoolServerClient {
   }
 
   private interface Exchange<T> {
-    T run() throws StorageSystemException, IOException;
+    T run() throws IOException;
   }
 
   /// Runs a request and converts transport errors to storage exceptions.
-  private static <T> T exchange(boolean isWork, Exchange<T> exchange)
-      throws StorageSystemException {
+  private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageException {
     try {
       return exchange.run();
     } catch (InvalidJsonException e) {
       throw invalidResponse(e);
     } catch (StorageException.Denied e) {
-      throw new StorageSystemException.Denied(
+      throw new StorageException.Denied(
           String.valueOf(e.getMessage())); // a different server responded
     } catch (ConnectException e) {
       throw unreachable(false, e);
     } catch (SocketTimeoutException e) {
       throw unreachable(isWork, e);
     } catch (InterruptedIOException e) {
-      throw new StorageSystemException.Cancelled(String.valueOf(e.getMessage()));
+      throw new StorageException.Cancelled(String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw unreachable(isWork, e);
     }
   }
 
-  private static StorageSystemException unreachable(boolean mayHaveWorked, IOException cause) {
-    return new StorageSystemException.Unreachable(
+  private static StorageException unreachable(boolean mayHaveWorked, IOException cause) {
+    return new StorageException.Unavailable(
         "the server is not responding (%s); check whether it is still running%s"
             .formatted(
                 cause.getMessage(),
@@ -265,36 +263,34 @@ public final class PoolServerClient {
   }
 
   /// The server is at fault, so the advice for clients is left out.
-  private static StorageSystemException invalidResponse(InvalidJsonException cause) {
-    return new StorageSystemException.Unreachable(
+  private static StorageException invalidResponse(InvalidJsonException cause) {
+    return new StorageException.Unavailable(
         "invalid response from the server (%s); check that it runs the same Lumeo version"
             .formatted(cause.problem().detail()),
         cause);
   }
 
   /// The failure that the server has reported.
-  static StorageSystemException toFailure(ErrorResponse error) {
+  static StorageException toFailure(ErrorResponse error) {
     var reason = error.reason();
     var steps = error.remedies().toArray(Remedy[]::new);
     return switch (error.code()) {
-      case NOT_FOUND -> new StorageSystemException.NotFound(reason, steps);
-      case ALREADY_EXISTS -> new StorageSystemException.AlreadyExists(reason, steps);
-      case BUSY, TOO_MANY -> new StorageSystemException.Busy(reason, steps);
-      case MOVED, CHANGED -> new StorageSystemException.StalePlan(reason, steps);
-      case DENIED, UNAUTHORIZED -> new StorageSystemException.Denied(reason, steps);
-      case READ_ONLY -> new StorageSystemException.ReadOnly(reason, steps);
-      case REFUSED -> new StorageSystemException.Refused(reason, steps);
-      case UNSUPPORTED -> new StorageSystemException.Unsupported(reason, steps);
-      case OUT_OF_SPACE -> new StorageSystemException.OutOfSpace(reason, 0, steps);
-      case DAMAGED ->
-          new StorageSystemException.Damaged(reason, new IOException(error.title()), steps);
+      case NOT_FOUND -> new StorageException.NotFound(reason, steps);
+      case ALREADY_EXISTS -> new StorageException.AlreadyExists(reason, steps);
+      case BUSY, TOO_MANY -> new StorageException.Busy(reason, steps);
+      case MOVED, CHANGED -> new StorageException.StalePlan(reason, steps);
+      case DENIED, UNAUTHORIZED -> new StorageException.Denied(reason, steps);
+      case READ_ONLY -> new StorageException.ReadOnly(reason, steps);
+      case REFUSED -> new StorageException.Refused(reason, steps);
+      case UNSUPPORTED -> new StorageException.Unsupported(reason, steps);
+      case OUT_OF_SPACE -> new StorageException.OutOfSpace(reason, steps);
+      case DAMAGED -> new StorageException.Damaged(reason, new IOException(error.title()), steps);
       case PARTIAL ->
-          new StorageSystemException.PartiallyApplied(
-              reason, new IOException(error.title()), steps);
-      case FAILED -> new StorageSystemException.Unreachable(reason, steps);
-      case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageSystemException.TimedOut(reason, steps);
+          new StorageException.PartiallyApplied(reason, new IOException(error.title()), steps);
+      case FAILED -> new StorageException.Unavailable(reason, steps);
+      case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageException.TimedOut(reason, steps);
       case OUT_OF_RANGE, INVALID_ARGUMENT, TOO_LARGE ->
-          new StorageSystemException.InvalidArgument(reason, steps);
+          new StorageException.InvalidArgument(reason, steps);
       case COMMAND_FAILED,
           IO_ERROR,
           INTERNAL,
@@ -304,9 +300,9 @@ public final class PoolServerClient {
           PROVIDER_UNAVAILABLE,
           KEY_REUSED,
           BAD_REQUEST ->
-          new StorageSystemException.CommandFailed(reason, steps);
+          new StorageException.CommandFailed(reason, steps);
       default ->
-          new StorageSystemException.CommandFailed(
+          new StorageException.CommandFailed(
               "the server returned %d: %s".formatted(error.status(), error.detail()));
     };
   }

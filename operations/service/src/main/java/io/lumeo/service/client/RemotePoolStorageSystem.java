@@ -3,6 +3,7 @@ package io.lumeo.service.client;
 import static io.lumeo.service.client.PoolServerClient.SYSTEM;
 import static io.lumeo.service.client.PoolServerClient.encode;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.pools.PoolHandle;
@@ -11,11 +12,9 @@ import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
 import io.lumeo.service.client.RemoteDriverMessages.UsageView;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
@@ -69,22 +68,22 @@ record RemotePoolStorageSystem(
   private static final int MAX_REASON_LENGTH = 600;
 
   @Override
-  public Inventory inventory() throws StorageSystemException {
+  public Inventory inventory() throws StorageException {
     return inventory("");
   }
 
   @Override
-  public Inventory lastInventory() throws StorageSystemException {
+  public Inventory lastInventory() throws StorageException {
     try {
       return inventory("&polled=true");
-    } catch (StorageSystemException.InvalidArgument _) {
+    } catch (StorageException.InvalidArgument _) {
       return inventory(); // an older server lacks the parameter
     }
   }
 
   /// The result is consistent unless the pool changes continuously; then each volume is
   /// individually correct.
-  private Inventory inventory(String options) throws StorageSystemException {
+  private Inventory inventory(String options) throws StorageException {
     for (int attempt = 1; ; attempt++) {
       var page = page("", options);
       var first = page.system();
@@ -107,7 +106,7 @@ record RemotePoolStorageSystem(
     }
   }
 
-  private InventoryPage page(String after, String options) throws StorageSystemException {
+  private InventoryPage page(String after, String options) throws StorageException {
     return server.get(
         SYSTEM
             + "/inventory?limit="
@@ -123,7 +122,7 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+  public Map<String, @Nullable Object> details(String uuid) throws StorageException {
     var details = new LinkedHashMap<String, @Nullable Object>();
     if (server.get(SYSTEM + "/inventory/" + encode(uuid), DriverDetails.class).fields()
         instanceof Map<?, ?> fields) {
@@ -133,7 +132,7 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public List<UsageSample> usage() throws StorageSystemException {
+  public List<UsageSample> usage() throws StorageException {
     var seen = inventory();
     return Stream.concat(
             seen.pools().stream().map(UsageSample::of),
@@ -144,16 +143,16 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+  public IoSample ioCounters(Inventory seen) throws StorageException {
     try {
       return server.get(SYSTEM + "/io-counters", IoSample.class);
-    } catch (StorageSystemException.NotFound _) {
+    } catch (StorageException.NotFound _) {
       return IoSample.missing("the pool's server is too old to report its I/O; restart it");
     }
   }
 
   @Override
-  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     var snapshots =
         inventory().volumes().stream()
             .filter(volume -> volume.isSnapshot() && volume.pool().equals(pool))
@@ -167,7 +166,7 @@ record RemotePoolStorageSystem(
 
   @Override
   public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var bytes = new HashMap<String, Long>();
     int largest = sets.values().stream().mapToInt(Set::size).max().orElse(1);
     int batchSize = Math.max(1, USAGE_BATCH_SIZE / (largest + 1));
@@ -188,7 +187,7 @@ record RemotePoolStorageSystem(
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var bytes = new HashMap<String, Long>();
     for (var batch : volumes.stream().gather(Gatherers.windowFixed(USAGE_BATCH_SIZE)).toList()) {
       var request = new UsageRequest(batch, null);
@@ -201,13 +200,13 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     return delta(snapshot, base, 0, Integer.MAX_VALUE);
   }
 
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageSystemException {
+      throws StorageException {
     var since = base == null ? "" : "since=" + encode(base) + "&";
     var path = SYSTEM + "/snapshots/" + encode(snapshot) + "/changes?" + since;
     var all = new ArrayList<ChangedExtent>();
@@ -222,7 +221,7 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     return server
         .get(volumePath(snapshot, "unmodified"), RemoteDriverMessages.UnmodifiedExtents.class)
         .extents();
@@ -230,12 +229,12 @@ record RemotePoolStorageSystem(
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+      throws StorageException {
     var found =
         inventory()
             .volume(volume)
             .orElseThrow(() ->
-                new StorageSystemException.NotFound(
+                new StorageException.NotFound(
                     "volume %s does not exist in the pool"
                         .formatted(HumanFormat.sanitize(volume))));
     BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
@@ -246,13 +245,13 @@ record RemotePoolStorageSystem(
     try {
       return new BlockDeviceRangeChannel(found.name(), server.open(export), () -> {}, parts);
     } catch (IOException e) {
-      throw IoExceptionMapper.map("open a volume of " + name, e);
+      throw StorageException.withContext("open a volume of " + name, e);
     }
   }
 
   @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageSystemException {
+      throws StorageException {
     for (long at = range.offset(); at < range.end(); ) {
       var page =
           server.post(
@@ -267,7 +266,7 @@ record RemotePoolStorageSystem(
   /// A failing disk may take minutes, so this has no timeout while the server is alive.
   @Override
   public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-      throws StorageSystemException {
+      throws StorageException {
     return server
         .postWithProgress(
             volumePath(volume, "checksums"),
@@ -279,7 +278,7 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+  public boolean repair(String volume, DataRepair repair) throws StorageException {
     return server
         .post(volumePath(volume, "repair"), repair, RemoteDriverMessages.DataRepairResult.class)
         .repaired();
@@ -292,13 +291,13 @@ record RemotePoolStorageSystem(
   // --- changes
 
   @Override
-  public Plan plan(Change change) throws StorageSystemException {
+  public Plan plan(Change change) throws StorageException {
     return withSystemName(server.post(PLANS, change, Plan.class));
   }
 
   /// The server plans from its cached inventory, so this is fast.
   @Override
-  public Plan preview(Change change) throws StorageSystemException {
+  public Plan preview(Change change) throws StorageException {
     return plan(change);
   }
 
@@ -307,7 +306,7 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     return run(
         plan,
         "apply" + ChangeAuditContext.current().map(RemotePoolStorageSystem::query).orElse(""),
@@ -324,7 +323,7 @@ record RemotePoolStorageSystem(
 
   /// Sends only the plan's ID: the server executes only plans that it created.
   private PlanOutcome run(Plan plan, String verb, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var description = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
     var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
     return server.postWithProgress(path, null, PlanOutcome.class, description, progress);
@@ -333,7 +332,7 @@ record RemotePoolStorageSystem(
   /// Inspection leftovers are detected and removed in this process, where they may still be
   /// mounted.
   @Override
-  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
     var begun =
         server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
             .filter(unfinished -> !CloneBasedInspector.isLeftover(unfinished))
@@ -347,7 +346,7 @@ record RemotePoolStorageSystem(
 
   @Override
   public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return CloneBasedInspector.isLeftover(unfinished)
         ? inspections.apply(this).removeLeftover(unfinished)
         : run(unfinished.plan(), "finish", progress);
@@ -355,13 +354,13 @@ record RemotePoolStorageSystem(
 
   @Override
   public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return run(unfinished.plan(), "undo", progress);
   }
 
   @Override
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     return inspections.apply(this).inspect(request, progress);
   }
 }

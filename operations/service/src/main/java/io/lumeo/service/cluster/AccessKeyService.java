@@ -1,12 +1,12 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKey;
 import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.s3.auth.AccessKeyView;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record AccessKeyService(SelectedCluster cluster) {
   /// Lists the access keys.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public List<AccessKeyView> list() throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public List<AccessKeyView> list() throws StorageException {
     return withKeys("list the keys", AccessKeyStore::list);
   }
 
@@ -26,11 +26,11 @@ public record AccessKeyService(SelectedCluster cluster) {
   ///
   /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
   /// @param validFor null until it is revoked
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
   public AccessKeyStore.IssuedAccessKey create(
       String name, UserRole role, List<String> limits, @Nullable Duration validFor)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return cluster.change(
         "key.create",
         "keys/" + name,
@@ -41,9 +41,9 @@ public record AccessKeyService(SelectedCluster cluster) {
 
   /// Enables a key that a restore has suspended.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public AccessKey confirm(String name) throws StorageSystemException, IOException {
+  public AccessKey confirm(String name) throws IOException {
 
     var key = withKeys("confirm the key", keys -> keys.get(name));
     cluster.change(
@@ -62,9 +62,9 @@ public record AccessKeyService(SelectedCluster cluster) {
 
   /// Revokes a key, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public AccessKey revoke(String name) throws StorageSystemException, IOException {
+  public AccessKey revoke(String name) throws IOException {
 
     var key = withKeys("revoke the key", keys -> keys.get(name));
     cluster.context().confirm("clients that use key '%s' will lose access".formatted(key.name()));
@@ -91,7 +91,7 @@ public record AccessKeyService(SelectedCluster cluster) {
     T run(AccessKeyStore keys) throws IOException;
   }
 
-  private <T> T withKeys(String action, KeyOperation<T> work) throws StorageSystemException {
+  private <T> T withKeys(String action, KeyOperation<T> work) throws StorageException {
     try {
       return cluster
           .administration()

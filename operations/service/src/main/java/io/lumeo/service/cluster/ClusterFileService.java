@@ -1,5 +1,6 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.files.DamagedFileRange;
@@ -13,7 +14,6 @@ import io.lumeo.fuse.FuseMount;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.StopSignal;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -50,9 +50,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Returns the health and file totals.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public FileStoreStatus status() throws StorageSystemException, IOException {
+  public FileStoreStatus status() throws IOException {
     var health = cluster.administration().status();
     var files = health.stale() ? null : withFiles("count the files", ClusterFileStore::totals);
     return new FileStoreStatus(health.health(), health.healthReason(), files);
@@ -60,20 +60,19 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Lists files.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the request is invalid
-  public List<FileListRequest.FileListRow> list(FileListRequest listing)
-      throws StorageSystemException, IOException {
+  public List<FileListRequest.FileListRow> list(FileListRequest listing) throws IOException {
     return listing.rows(cluster.administration(), cluster.context());
   }
 
   /// Stores a local file atomically. Replacing one whose versions are not kept needs confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the source cannot be read
   public FileVersion upload(
       Path source, String target, Map<String, String> metadata, boolean resumable)
-      throws StorageSystemException, IOException {
+      throws IOException {
     cluster.context().requireNoDryRun("an upload");
     return withFiles(
         "upload " + source,
@@ -90,9 +89,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Fetches a file into a local file or directory. Overwriting needs confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the target cannot be written
-  public FileVersion download(String name, Path target) throws StorageSystemException, IOException {
+  public FileVersion download(String name, Path target) throws IOException {
     cluster.context().requireNoDryRun("a download");
     return withFiles(
         "download " + name,
@@ -111,9 +110,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Writes a file's content to a stream.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public void download(String name, OutputStream out) throws StorageSystemException, IOException {
+  public void download(String name, OutputStream out) throws IOException {
     withFiles(
         "download " + name,
         files -> {
@@ -127,10 +126,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Moves a file to the trash, or with `now` deletes it permanently.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public FileChangeResult delete(String name, boolean now, boolean recursive)
-      throws StorageSystemException, IOException {
+  public FileChangeResult delete(String name, boolean now, boolean recursive) throws IOException {
     return change(
         "file.delete",
         "delete " + name,
@@ -139,27 +137,26 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Restores a file from the trash, or makes an old version the latest.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public FileChangeResult restore(String name, boolean recursive)
-      throws StorageSystemException, IOException {
+  public FileChangeResult restore(String name, boolean recursive) throws IOException {
     return change(
         "file.restore", "restore " + name, (changes, bar) -> changes.restore(name, recursive, bar));
   }
 
   /// Deletes an unfinished upload.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public FileChangeResult abort(long id) throws StorageSystemException, IOException {
+  public FileChangeResult abort(long id) throws IOException {
     return change("file.abort", "abort upload " + id, (changes, _) -> changes.abort(id));
   }
 
   /// Verifies every replica or fragment of a file, and repairs damaged ones.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public FileVerificationResult verify(String name) throws StorageSystemException, IOException {
+  public FileVerificationResult verify(String name) throws IOException {
     return withFiles(
         "verify " + name,
         files -> {
@@ -190,11 +187,11 @@ public record ClusterFileService(SelectedCluster cluster) {
   /// Mounts a directory of the cluster with FUSE, and returns when it is unmounted or stopped.
   ///
   /// @param mounted receives the normalized prefix
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the mount fails
   public void mount(
       Path directory, String remoteDirectory, boolean readOnly, Consumer<String> mounted)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var prefix = FileNameResolver.asDirectory(remoteDirectory);
     withFiles(
         "mount the files",
@@ -211,9 +208,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Lists the directory rules.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public List<DirectoryStorageRule> rules() throws StorageSystemException, IOException {
+  public List<DirectoryStorageRule> rules() throws IOException {
     var rules = withFiles("list the rules", ClusterFileStore::rules);
     for (var rule : rules) {
       if (rule.inherits() == null
@@ -232,10 +229,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Changes a rule. Shortening a retention time needs confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public FileChangeResult rule(DirectoryRuleRequest request)
-      throws StorageSystemException, IOException {
+  public FileChangeResult rule(DirectoryRuleRequest request) throws IOException {
     var outcome = change("file.rule", request.description(), (changes, _) -> changes.rule(request));
     if (outcome.result() instanceof DirectoryStorageRule rule
         && rule.redundancy().erasureCoding() != null) {
@@ -249,9 +245,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Permanently deletes the files in the trash, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public FileChangeResult emptyTrash() throws StorageSystemException, IOException {
+  public FileChangeResult emptyTrash() throws IOException {
     return change(
         "file.delete",
         "empty the trash",
@@ -262,9 +258,9 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Frees the space of deleted files now. Fails if the cluster is still full afterwards.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public ClusterFileStats collectGarbage() throws StorageSystemException, IOException {
+  public ClusterFileStats collectGarbage() throws IOException {
     return withFiles(
         "collect garbage",
         files -> {
@@ -298,7 +294,7 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   private FileChangeResult change(String verb, String action, ChangePreparer preparation)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return withFiles(
         action,
         files -> {
@@ -310,7 +306,7 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   private static FileChangeResult apply(String action, FileChangePlanner.ConfirmedFileChange change)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return change.apply();
     } catch (IOException e) {
@@ -318,8 +314,7 @@ public record ClusterFileService(SelectedCluster cluster) {
     }
   }
 
-  private <T> T withFiles(String action, ClusterAdmin.FileTask<T> work)
-      throws StorageSystemException, IOException {
+  private <T> T withFiles(String action, ClusterAdmin.FileTask<T> work) throws IOException {
     return cluster.administration().withFiles(action, work);
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.ClusterBackupKind;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.backup.ClusterBackupSummary;
@@ -14,7 +15,6 @@ import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// @param keep null to delete none
   /// @param adopt whether `keep` also applies to the backups that another installation wrote
   /// @param done receives the backup before older ones are deleted
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the backup location or the audit log is inaccessible
   public void backUp(
       String location,
@@ -49,7 +49,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       @Nullable Duration keep,
       boolean adopt,
       Consumer<ClusterBackupSummary> done)
-      throws StorageSystemException, IOException {
+      throws IOException {
 
     var kind = data ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA;
 
@@ -97,10 +97,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// Makes a volume usable without the extents that have no replica, after confirmation.
   ///
   /// @param discard whether those extents read as zeroes instead of failing
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public SalvageResult salvage(StorageAddress volume, boolean discard)
-      throws StorageSystemException, IOException {
+  public SalvageResult salvage(StorageAddress volume, boolean discard) throws IOException {
     var uuid = cluster.uuidOf(volume.path());
     var lost = cluster.administration().unreadable(uuid);
     if (lost.isEmpty()) {
@@ -132,9 +131,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Lets a restore proceed without these datanodes, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void restoreWithout(List<String> excluded) throws StorageSystemException, IOException {
+  public void restoreWithout(List<String> excluded) throws IOException {
     var names = String.join(", ", excluded);
     cluster
         .context()
@@ -151,18 +150,17 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// The state of a restore.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public MasterRestoreReport restore(List<String> excluded) throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public MasterRestoreReport restore(List<String> excluded) throws StorageException {
     return cluster.administration().restore(excluded);
   }
 
   /// Creates a volume from orphan extents, and returns its UUID.
   ///
   /// @param baseSnapshot the snapshot that it was cloned from, or null
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public String adopt(String found, String name, @Nullable String baseSnapshot)
-      throws StorageSystemException, IOException {
+  public String adopt(String found, String name, @Nullable String baseSnapshot) throws IOException {
     var base = baseSnapshot == null ? null : cluster.uuidOf(baseSnapshot);
     return cluster.change(
         "cluster.adopt",
@@ -173,10 +171,10 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Recovers the files that were written after the backup. In place, it needs confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ClusterFileRecovery.Result recoverFiles(String directory, boolean inPlace)
-      throws StorageSystemException, IOException {
+      throws IOException {
     boolean dryRun = cluster.context().dryRun();
     if (inPlace) {
       cluster.context().confirm("files from the backup will be replaced by newer uploads");
@@ -198,10 +196,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Deletes the segments that files were recovered from, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void discardSegments(ClusterFileRecovery.Result result)
-      throws StorageSystemException, IOException {
+  public void discardSegments(ClusterFileRecovery.Result result) throws IOException {
     cluster
         .context()
         .confirm(
@@ -214,9 +211,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Ends the pause of expiry after a restore, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or was not restored
+  /// @throws StorageException if the cluster is unreachable or was not restored
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public MasterRestoreReport resumeExpiry() throws StorageSystemException, IOException {
+  public MasterRestoreReport resumeExpiry() throws IOException {
     var report = restore(List.of());
     if (!Boolean.TRUE.equals(report.expiryPaused())) {
       return report;
@@ -234,9 +231,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Deletes orphan extents, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public MasterRestoreReport discard(String found) throws StorageSystemException, IOException {
+  public MasterRestoreReport discard(String found) throws IOException {
     var report = restore(List.of());
     cluster
         .context()
@@ -249,7 +246,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   }
 
   private static MasterRestoreReport discard(SelectedCluster cluster, String found)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return cluster.change(
         "cluster.discard",
         "cluster",
@@ -259,9 +256,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Describes the data lost by discarding an item.
   ///
-  /// @throws StorageSystemException.NotFound if the report does not list it
+  /// @throws StorageException.NotFound if the report does not list it
   private static String describeLoss(MasterRestoreReport report, String id)
-      throws StorageSystemException {
+      throws StorageException {
     if (report.staleDatanodes().contains(id)) {
       return ("all replicas on %s will be deleted, including any that are newer than the"
               + " cluster's data")
@@ -278,7 +275,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
                     HumanFormat.approximateBytes(found.mappedBytes()), describeOrphan(found)))
         .findAny()
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "orphan extent group %s does not exist".formatted(id),
                 RemedyAction.SHOW_RESTORE
                     .of()
@@ -297,11 +294,11 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Returns the time from which the age of backups is measured, so that a clock that is ahead,
   /// here or on the whole cluster, deletes none early.
-  private Instant expiryTime(Instant local) throws StorageSystemException {
+  private Instant expiryTime(Instant local) throws StorageException {
     try {
       var earliest = cluster.administration().time().earliest();
       return earliest.isBefore(local) ? earliest : local;
-    } catch (StorageSystemException.InvalidArgument _) {
+    } catch (StorageException.InvalidArgument _) {
       return local; // the leader still runs 0.1.0
     }
   }

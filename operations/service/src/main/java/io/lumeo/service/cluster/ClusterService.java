@@ -1,5 +1,6 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.AddedDisksView;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterView;
@@ -19,7 +20,6 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -40,14 +40,13 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Checks that the default system is a cluster with a gateway of this name, running or not.
   ///
-  /// @throws StorageSystemException.NotFound if it has none
+  /// @throws StorageException.NotFound if it has none
   /// @throws IOException if the configuration is unreadable or invalid
-  public static void requireGateway(ServiceContext context, String name)
-      throws StorageSystemException, IOException {
+  public static void requireGateway(ServiceContext context, String name) throws IOException {
     var nodes = context.read("", (system, _) -> ClusterAdmin.of(system).status().nodes());
     if (nodes.stream()
         .noneMatch(node -> node.role() == PeerIdentity.Role.GATEWAY && node.name().equals(name))) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "the cluster has no gateway '%s'; run one with this name on that node"
               .formatted(HumanFormat.sanitize(name)));
     }
@@ -55,8 +54,8 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Returns the cluster's status.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public ClusterView status() throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public ClusterView status() throws StorageException {
     // The volume commands do not accept --credentials, which selects a cluster without a target.
     return cluster
         .administration()
@@ -73,23 +72,23 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Recomputes space usage.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public ClusterView scan() throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public ClusterView scan() throws StorageException {
     return cluster.administration().scan();
   }
 
   /// Lists the extents of a volume or snapshot.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public List<ExtentView> extents(String volume) throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public List<ExtentView> extents(String volume) throws StorageException {
     return cluster.administration().extents(cluster.names().volumeOrSnapshot(volume).uuid());
   }
 
   /// Begins or ends the maintenance or decommission of a datanode.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public NodeView setMode(String node, NodeMode mode) throws StorageSystemException, IOException {
+  public NodeView setMode(String node, NodeMode mode) throws IOException {
     var verb =
         switch (mode) {
           case MAINTENANCE -> "node.maintenance";
@@ -105,9 +104,9 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Starts or stops a rebalance.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public void rebalance(boolean running) throws StorageSystemException, IOException {
+  public void rebalance(boolean running) throws IOException {
     cluster.change(
         "cluster.change",
         "cluster",
@@ -118,9 +117,9 @@ public record ClusterService(SelectedCluster cluster) {
   /// Limits the rate of repair.
   ///
   /// @param bytesPerSecond for each datanode; 0 for no limit
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public ClusterView limitRepair(long bytesPerSecond) throws StorageSystemException, IOException {
+  public ClusterView limitRepair(long bytesPerSecond) throws IOException {
     return cluster.change(
         "cluster.change",
         "cluster",
@@ -137,24 +136,23 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Returns each disk's tier, and the content of the performance tiers.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable
-  public TierReport tiers() throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable
+  public TierReport tiers() throws StorageException {
     return cluster.administration().tiers();
   }
 
   /// Returns a datanode's scrub progress.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public ScrubView scrubStatus(String node) throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public ScrubView scrubStatus(String node) throws StorageException {
     return cluster.administration().scrub(node, ScrubAction.NONE);
   }
 
   /// Starts or stops the scrub of a datanode.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public ScrubView scrub(String node, ScrubAction action)
-      throws StorageSystemException, IOException {
+  public ScrubView scrub(String node, ScrubAction action) throws IOException {
     return action == ScrubAction.NONE
         ? scrubStatus(node)
         : cluster.change(
@@ -166,10 +164,9 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Creates a single-use join token.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public String createJoinToken(PeerIdentity.Role role, Duration validFor)
-      throws StorageSystemException, IOException {
+  public String createJoinToken(PeerIdentity.Role role, Duration validFor) throws IOException {
     return cluster.change(
         "cluster.token",
         "cluster",
@@ -179,9 +176,9 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Adds the new disks in a running datanode's configuration file.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public AddedDisksView addDisks(String node) throws StorageSystemException, IOException {
+  public AddedDisksView addDisks(String node) throws IOException {
     return cluster.change(
         "node.add-disks",
         "nodes/" + node,
@@ -191,10 +188,9 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Adds a master.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public NodeView addMaster(String node, String address, String raftAddress)
-      throws StorageSystemException, IOException {
+  public NodeView addMaster(String node, String address, String raftAddress) throws IOException {
     return cluster.change(
         "node.create",
         "nodes/" + node,
@@ -204,9 +200,9 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Removes a node and revokes its certificate, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void remove(String node) throws StorageSystemException, IOException {
+  public void remove(String node) throws IOException {
     int extents = Objects.requireNonNullElse(cluster.administration().node(node).extents(), 0);
     cluster
         .context()
@@ -227,9 +223,9 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Revokes the certificate of a node or an administrator, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void revoke(PeerIdentity peer) throws StorageSystemException, IOException {
+  public void revoke(PeerIdentity peer) throws IOException {
     var certificate =
         "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
     cluster.context().confirm(certificate + " will be revoked");
@@ -245,22 +241,21 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Lists the nodes whose certificates have expired and that await approval.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public List<PendingRenewal> pendingRenewals() throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public List<PendingRenewal> pendingRenewals() throws StorageException {
     return cluster.administration().pendingRenewals();
   }
 
   /// Approves new certificates after confirmation, and returns the approved requests.
   ///
   /// @param ids the requests to approve; empty for all that are not contested
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public List<PendingRenewal> approveRenewals(List<String> ids)
-      throws StorageSystemException, IOException {
+  public List<PendingRenewal> approveRenewals(List<String> ids) throws IOException {
     var pending = pendingRenewals();
     for (var id : ids) {
       if (pending.stream().noneMatch(it -> it.id().equals(id))) {
-        throw new StorageSystemException.NotFound(
+        throw new StorageException.NotFound(
             "request '%s' is not pending; copy its ID from the node's log"
                 .formatted(HumanFormat.sanitize(id)));
       }
@@ -298,9 +293,9 @@ public record ClusterService(SelectedCluster cluster) {
 
   /// Trusts the leader's clock after a jump, after confirmation.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ClusterTime acceptClock() throws StorageSystemException, IOException {
+  public ClusterTime acceptClock() throws IOException {
     var time = cluster.administration().time();
     if (time.isTrusted()) {
       return time;
@@ -321,10 +316,10 @@ public record ClusterService(SelectedCluster cluster) {
   /// Restarts the nodes one at a time, while the cluster stays healthy.
   ///
   /// @param all whether to include nodes that already run this version
-  /// @throws StorageSystemException if the cluster is unhealthy or a restart fails
+  /// @throws StorageException if the cluster is unhealthy or a restart fails
   /// @throws IOException if the audit log cannot be written
   public UpgradePlan upgrade(NodeRestartCommand restart, boolean all, Consumer<String> progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var stop = cluster.context().requester().stop();
     var upgrade =
         cluster

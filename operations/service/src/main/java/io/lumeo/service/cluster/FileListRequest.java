@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -86,8 +85,7 @@ public record FileListRequest(
     }
   }
 
-  List<FileListRow> rows(ClusterAdmin cluster, ServiceContext context)
-      throws StorageSystemException, IOException {
+  List<FileListRow> rows(ClusterAdmin cluster, ServiceContext context) throws IOException {
     if (Stream.of(versions, trash, uploads).filter(given -> given).count() > 1 || limit < 1) {
       throw new StorageException.InvalidArgument(
           "--versions, --trash and --uploads are mutually exclusive, and the limit must be"
@@ -105,8 +103,7 @@ public record FileListRequest(
     return rows;
   }
 
-  private List<FileListRow> files(ClusterAdmin cluster, ServiceContext context)
-      throws StorageSystemException, IOException {
+  private List<FileListRow> files(ClusterAdmin cluster, ServiceContext context) throws IOException {
     var scope = versions ? FileListingQuery.Scope.VERSIONS : FileListingQuery.Scope.CURRENT;
     var query =
         new FileListingQuery(

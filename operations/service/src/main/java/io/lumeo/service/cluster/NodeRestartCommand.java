@@ -1,5 +1,6 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
@@ -7,7 +8,6 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.ProcessText;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,9 +28,9 @@ public record NodeRestartCommand(List<String> arguments, Duration deadline)
 
   /// The command line for one node.
   ///
-  /// @throws StorageSystemException.Refused if its name or address could be interpreted as an
-  ///   option or a command
-  List<String> argumentsFor(RollingUpgrade.UpgradeStep step) throws StorageSystemException {
+  /// @throws StorageException.Refused if its name or address could be interpreted as an option or a
+  ///   command
+  List<String> argumentsFor(RollingUpgrade.UpgradeStep step) throws StorageException {
     var node = requireShellSafe(step.node());
     var address = requireShellSafe(step.address().replaceFirst("^\\[?(.*?)]?:\\d+$", "$1"));
     return arguments.stream()
@@ -43,7 +43,7 @@ public record NodeRestartCommand(List<String> arguments, Duration deadline)
   }
 
   @Override
-  public void restart(RollingUpgrade.UpgradeStep step) throws StorageSystemException {
+  public void restart(RollingUpgrade.UpgradeStep step) throws StorageException {
     var restart = HostCommand.of(argumentsFor(step));
     // In a session of its own, so that Ctrl-C cannot end it between a node's stop and its start.
     var line = new ArrayList<>(List.of("setsid", "--wait"));
@@ -57,20 +57,20 @@ public record NodeRestartCommand(List<String> arguments, Duration deadline)
     try {
       var result = LocalCommandRunner.direct().run(command);
       if (!result.succeeded()) {
-        throw new StorageSystemException.CommandFailed(
+        throw new StorageException.CommandFailed(
             "%s failed: %s".formatted(restart, result.errorLine()));
       }
     } catch (HostCommandException e) {
-      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()), e);
+      throw new StorageException.CommandFailed(String.valueOf(e.getMessage()), e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageSystemException.Cancelled("the restart was interrupted");
+      throw new StorageException.Cancelled("the restart was interrupted");
     }
   }
 
-  private static String requireShellSafe(String argument) throws StorageSystemException {
+  private static String requireShellSafe(String argument) throws StorageException {
     if (!SHELL_SAFE.matcher(argument).matches()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "'%s' is not safe to use in a command; change the node's name or address"
               .formatted(HumanFormat.sanitize(argument)));
     }

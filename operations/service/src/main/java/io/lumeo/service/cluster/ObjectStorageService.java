@@ -1,5 +1,6 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FileListingPage;
@@ -7,7 +8,6 @@ import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.s3.BucketManager;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
@@ -26,9 +26,9 @@ public record ObjectStorageService(SelectedCluster cluster) {
 
   /// Lists the buckets.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public List<BucketView> buckets() throws StorageSystemException, IOException {
+  public List<BucketView> buckets() throws IOException {
     return withFiles(files -> {
       var buckets = buckets(files);
       var views = new ArrayList<BucketView>();
@@ -43,9 +43,9 @@ public record ObjectStorageService(SelectedCluster cluster) {
 
   /// Creates a bucket.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
-  public void createBucket(String name) throws StorageSystemException, IOException {
+  public void createBucket(String name) throws IOException {
     change(files -> {
       buckets(files).add(name);
       return name;
@@ -54,9 +54,9 @@ public record ObjectStorageService(SelectedCluster cluster) {
 
   /// Deletes an empty bucket.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
-  public void deleteBucket(String name) throws StorageSystemException, IOException {
+  public void deleteBucket(String name) throws IOException {
     change(files -> {
       buckets(files).remove(name);
       return name;
@@ -65,25 +65,24 @@ public record ObjectStorageService(SelectedCluster cluster) {
 
   /// Lists one page of files.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public FileListingPage list(FileListingQuery query) throws StorageSystemException {
+  /// @throws StorageException if the cluster is unreachable or rejects the request
+  public FileListingPage list(FileListingQuery query) throws StorageException {
     return cluster.administration().listFiles(query, false);
   }
 
   /// The file whose current version has this ID.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public FileVersion file(long id) throws StorageSystemException, IOException {
+  public FileVersion file(long id) throws IOException {
     return withFiles(files -> current(files, id));
   }
 
   /// Writes a file's content to a stream.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public void download(FileVersion file, OutputStream out)
-      throws StorageSystemException, IOException {
+  public void download(FileVersion file, OutputStream out) throws IOException {
     withFiles(files -> {
       try (var content = files.read(file, 0, file.sizeBytes())) {
         return content.transferTo(out);
@@ -94,9 +93,9 @@ public record ObjectStorageService(SelectedCluster cluster) {
   /// Deletes a file. An ID identifies one version, so a caller with a stale listing cannot delete a
   /// newer file.
   ///
-  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
-  public void delete(long id) throws StorageSystemException, IOException {
+  public void delete(long id) throws IOException {
     change(files -> {
       var file = current(files, id);
       return files.delete(file.path(), new FilePrecondition.HasEtag(file.etag()));
@@ -110,13 +109,12 @@ public record ObjectStorageService(SelectedCluster cluster) {
         .orElseThrow(() -> FileVersion.notFound(id));
   }
 
-  private void change(ClusterAdmin.FileTask<?> work) throws StorageSystemException, IOException {
+  private void change(ClusterAdmin.FileTask<?> work) throws IOException {
     cluster.context().requireNoDryRun("changing a bucket or an object");
     withFiles(work);
   }
 
-  private <T> T withFiles(ClusterAdmin.FileTask<T> work)
-      throws StorageSystemException, IOException {
+  private <T> T withFiles(ClusterAdmin.FileTask<T> work) throws IOException {
     return cluster.administration().withFiles("access the files", work);
   }
 

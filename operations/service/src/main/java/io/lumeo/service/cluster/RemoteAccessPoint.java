@@ -3,13 +3,13 @@ package io.lumeo.service.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.network.NbdClientCertificate;
 import io.lumeo.cluster.network.NbdServerDirectory;
 import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Path;
@@ -33,10 +33,9 @@ public record RemoteAccessPoint(
   /// Returns the access point of a cluster or pool; empty for a system whose volumes Lumeo does not
   /// serve.
   ///
-  /// @throws StorageSystemException if no master responds
+  /// @throws StorageException if no master responds
   /// @throws IOException if a pool's CA is unreadable
-  public static Optional<RemoteAccessPoint> find(ManagedHost host)
-      throws StorageSystemException, IOException {
+  public static Optional<RemoteAccessPoint> find(ManagedHost host) throws IOException {
     var cluster = host.system().extension(ClusterAdmin.class);
     if (cluster.isPresent()) {
       return Optional.of(ofCluster(cluster.get()));
@@ -47,12 +46,12 @@ public record RemoteAccessPoint(
 
   /// Like [#find], for a system that must have one.
   ///
-  /// @throws StorageSystemException if it has none, or no master responds
+  /// @throws StorageException if it has none, or no master responds
   /// @throws IOException if a pool's CA is unreadable
-  public static RemoteAccessPoint of(ManagedHost host) throws StorageSystemException, IOException {
+  public static RemoteAccessPoint of(ManagedHost host) throws IOException {
     return find(host)
         .orElseThrow(() ->
-            new StorageSystemException.Unsupported(
+            new StorageException.Unsupported(
                 "%s cannot grant volumes to clients, because Lumeo does not serve them; use the system's own remote access"
                     .formatted(host.name())));
   }
@@ -73,7 +72,7 @@ public record RemoteAccessPoint(
     return address.matches("(127\\.[\\d.]+|localhost|\\[[0:]+1]):\\d+");
   }
 
-  private static RemoteAccessPoint ofCluster(ClusterAdmin cluster) throws StorageSystemException {
+  private static RemoteAccessPoint ofCluster(ClusterAdmin cluster) throws StorageException {
     var listeners = cluster.nbdListeners();
     return new RemoteAccessPoint(
         listeners.stream()

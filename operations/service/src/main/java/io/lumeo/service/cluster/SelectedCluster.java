@@ -2,6 +2,7 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeService;
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.problem.Remedy;
@@ -11,7 +12,6 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -38,10 +38,9 @@ public record SelectedCluster(
 
   /// Selects a cluster of a server, which audits each request itself.
   ///
-  /// @throws StorageSystemException if the system is not a cluster
+  /// @throws StorageException if the system is not a cluster
   /// @throws IOException if the system does not exist
-  public static SelectedCluster of(ServerServiceContext context, String name)
-      throws StorageSystemException, IOException {
+  public static SelectedCluster of(ServerServiceContext context, String name) throws IOException {
     var system = context.open(name).host().system();
     return new SelectedCluster(
         context, system, ClusterAdmin.of(system), Optional.empty(), context.commandOptions());
@@ -50,10 +49,10 @@ public record SelectedCluster(
   /// Selects the cluster of `--credentials`, otherwise the default system if it is a cluster,
   /// otherwise the only cluster.
   ///
-  /// @throws StorageSystemException if no cluster is found or the choice is ambiguous
+  /// @throws StorageException if no cluster is found or the choice is ambiguous
   /// @throws IOException if the configuration is unreadable or invalid
   public static SelectedCluster of(LocalServiceContext context, @Nullable Path credentials)
-      throws StorageSystemException, IOException {
+      throws IOException {
 
     if (credentials != null) {
       var directory = credentials.toAbsolutePath();
@@ -74,7 +73,7 @@ public record SelectedCluster(
             .filter(target -> target.reader().extension(ClusterAdmin.class).isPresent())
             .toList();
     if (clusters.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "no cluster found; specify one with --dir, --config or --credentials",
           RemedyAction.ISSUE_CREDENTIALS
               .of()
@@ -82,7 +81,7 @@ public record SelectedCluster(
     }
     var first = clusters.getFirst();
     if (clusters.size() > 1 && !first.prefix().isEmpty()) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "several clusters found; select one with --system: "
               + String.join(", ", clusters.stream().map(ResolvedStorageSystem::prefix).toList()));
     }
@@ -91,23 +90,23 @@ public record SelectedCluster(
 
   /// Selects the cluster of an address, or the default cluster if the address has no SYSTEM.
   ///
-  /// @throws StorageSystemException if no cluster is found or the choice is ambiguous
+  /// @throws StorageException if no cluster is found or the choice is ambiguous
   /// @throws IOException if the configuration is unreadable or invalid
   public static SelectedCluster of(
       LocalServiceContext context, @Nullable Path credentials, StorageAddress address)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (address.system().isEmpty()) {
       return of(context, credentials);
     }
     if (credentials != null) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "%s and --credentials both specify a cluster; use only one".formatted(address.quoted()));
     }
     return located(context, context.locator().locate(address.system()));
   }
 
   private static SelectedCluster located(LocalServiceContext context, ResolvedStorageSystem target)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return new SelectedCluster(
         context,
         target.reader(),
@@ -117,7 +116,7 @@ public record SelectedCluster(
   }
 
   /// Looks up its volumes and snapshots, also by a time: `db@latest`.
-  VolumeNameResolver names() throws StorageSystemException {
+  VolumeNameResolver names() throws StorageException {
     var outline = system.basicInventory();
     return target.isPresent()
         ? target.get().names(outline)
@@ -131,7 +130,7 @@ public record SelectedCluster(
   /// @param description the text for the audit log
   <T> T change(
       String verb, String object, String description, ChangeService.UnplannedChange<T> change)
-      throws StorageSystemException, IOException {
+      throws IOException {
     context.requireNoDryRun(verb);
     if (target.isEmpty()) {
       return change.run();
@@ -150,7 +149,7 @@ public record SelectedCluster(
 
   /// Looks up a volume by its name, never by a time: a repeated script must not hit another
   /// snapshot.
-  String uuidOf(String volume) throws StorageSystemException {
+  String uuidOf(String volume) throws StorageException {
     return new VolumeNameResolver(system.basicInventory()).volumeOrSnapshot(volume).uuid();
   }
 

@@ -12,7 +12,6 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,7 +120,7 @@ public record ConfigurationChecker(ServiceContext context) {
         if (isNeeded.test(host)) {
           inventories.add(context.open(configuration, host).system().inventory());
         }
-      } catch (StorageSystemException | IOException e) {
+      } catch (IOException e) {
         context.warn(
             "cannot check the configuration against %s: %s".formatted(host.name(), e.getMessage()));
       }

@@ -12,7 +12,6 @@ import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfigurationStore;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,17 +28,17 @@ public record ConfigurationService(ServiceContext context) {
 
   /// Returns the current main file.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public ConfigurationView current() throws StorageSystemException, IOException {
+  public ConfigurationView current() throws IOException {
     return view(store().sources(), versions().stream().findFirst().map(Version::number).orElse(0));
   }
 
   /// Returns a stored version.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the version does not exist or cannot be read
-  public ConfigurationView version(int number) throws StorageSystemException, IOException {
+  public ConfigurationView version(int number) throws IOException {
     return view(withHistory(history -> sources(history, number)), number);
   }
 
@@ -82,9 +81,9 @@ public record ConfigurationService(ServiceContext context) {
 
   /// The versions that were active, the latest first.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public List<Version> versions() throws StorageSystemException, IOException {
+  public List<Version> versions() throws IOException {
     return context.withState(
         context.configuration(),
         "configuration",
@@ -99,10 +98,9 @@ public record ConfigurationService(ServiceContext context) {
   ///
   /// @param from null for the latest version
   /// @param to null for the files as they are now
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public String diff(@Nullable Integer from, @Nullable Integer to)
-      throws StorageSystemException, IOException {
+  public String diff(@Nullable Integer from, @Nullable Integer to) throws IOException {
     return withHistory(history -> {
       int first = from == null ? latest(history) : from;
       return ConfigurationDiff.between(
@@ -116,11 +114,10 @@ public record ConfigurationService(ServiceContext context) {
   /// Activates an earlier version, after confirmation.
   ///
   /// @return the active version; empty if a dry run would change it
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the version does not exist or cannot be activated, or the caller
   ///   declines
-  public Optional<Version> rollBack(int number, String reason)
-      throws StorageSystemException, IOException {
+  public Optional<Version> rollBack(int number, String reason) throws IOException {
     var store = store();
     return withHistory(history -> {
       var sources = sources(history, number);
@@ -153,7 +150,7 @@ public record ConfigurationService(ServiceContext context) {
     T run(ConfigurationHistory history) throws IOException;
   }
 
-  private <T> T withHistory(HistoryQuery<T> query) throws StorageSystemException, IOException {
+  private <T> T withHistory(HistoryQuery<T> query) throws IOException {
     return context.withState(
         context.configuration(),
         "configuration",

@@ -16,7 +16,6 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfigurationStore;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -60,8 +59,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   @Override
-  public void checkWritable(List<ConfigSourceFile> sources)
-      throws StorageSystemException, IOException {
+  public void checkWritable(List<ConfigSourceFile> sources) throws IOException {
     if (!current().isUnwritten()) {
       current().directory().checkReplaceable(sources);
     }
@@ -135,7 +133,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       }
       file.ensureWritten().directory().replace(sources);
       return apply(reason);
-    } catch (StorageSystemException notLocked) {
+    } catch (StorageException notLocked) {
       throw new StorageException.Busy(String.valueOf(notLocked.getMessage()));
     }
   }
@@ -199,7 +197,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
     }
-    throw new StorageException.Failed(
+    throw new StorageException.Unavailable(
         "the agent (process %d) did not activate the configuration; check its log".formatted(pid));
   }
 

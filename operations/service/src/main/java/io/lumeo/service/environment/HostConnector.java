@@ -1,5 +1,6 @@
 package io.lumeo.service.environment;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
@@ -9,7 +10,6 @@ import io.lumeo.host.Attachment;
 import io.lumeo.host.AttachmentController;
 import io.lumeo.host.AttachmentHealthCheck;
 import io.lumeo.problem.Problem;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +28,8 @@ public interface HostConnector {
 
   /// Connects to an SSH destination.
   ///
-  /// @throws StorageSystemException.NotFound if the destination is invalid
-  CommandRunner ssh(String destination, boolean sudo) throws StorageSystemException;
+  /// @throws StorageException.NotFound if the destination is invalid
+  CommandRunner ssh(String destination, boolean sudo) throws StorageException;
 
   /// Whether LVM is installed on this host.
   default boolean hasLocalLvm() {
@@ -90,12 +90,12 @@ public interface HostConnector {
       }
 
       @Override
-      public CommandRunner ssh(String destination, boolean sudo) throws StorageSystemException {
+      public CommandRunner ssh(String destination, boolean sudo) throws StorageException {
         try {
           var commands = SshCommandRunner.forDestination(destination, runtimeDirectory);
           return sudo ? commands.withSudo() : commands;
         } catch (IllegalArgumentException e) {
-          throw new StorageSystemException.NotFound(String.valueOf(e.getMessage()));
+          throw new StorageException.NotFound(String.valueOf(e.getMessage()));
         }
       }
     };

@@ -1,5 +1,6 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.text.HumanFormat;
@@ -10,7 +11,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -55,10 +55,9 @@ public record InventoryService(ServiceContext context) {
   /// Lists pools. It first warns about failing mounts and server components, because pools may not
   /// answer.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public InventoryListing<ListedPool> pools(@Nullable StorageAddress address)
-      throws StorageSystemException, IOException {
+  public InventoryListing<ListedPool> pools(@Nullable StorageAddress address) throws IOException {
     for (var problem :
         context.observer().attachmentProblems(address == null ? "" : address.system())) {
       if (problem.code() != ProblemCode.LVM_SCANS_VOLUMES) {
@@ -83,10 +82,9 @@ public record InventoryService(ServiceContext context) {
 
   /// The properties of a pool as JSON values, including those that only its driver has.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Map<String, @Nullable Object> pool(StorageAddress address)
-      throws StorageSystemException, IOException {
+  public Map<String, @Nullable Object> pool(StorageAddress address) throws IOException {
     return read(
         address,
         (target, names) -> {
@@ -105,9 +103,9 @@ public record InventoryService(ServiceContext context) {
 
   /// Returns the full inventory of a system.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public HostInventory host(String system) throws StorageSystemException, IOException {
+  public HostInventory host(String system) throws IOException {
     var target = context.observer().locate(system);
     var inventory = target.inventory();
     var levels = new HashMap<String, String>();
@@ -123,9 +121,9 @@ public record InventoryService(ServiceContext context) {
 
   /// The usage on the default system, of one pool or volume or of all.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<UsageRow> usage(@Nullable String name) throws StorageSystemException, IOException {
+  public List<UsageRow> usage(@Nullable String name) throws IOException {
     var system = context.observer().locate("").reader();
     var found = system.inventory();
     var lines = new ArrayList<UsageRow>();
@@ -136,7 +134,7 @@ public record InventoryService(ServiceContext context) {
       }
     }
     if (name != null && lines.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "no usage data for %s on %s".formatted(HumanFormat.sanitize(name), system.name()));
     }
     return lines;
@@ -145,24 +143,21 @@ public record InventoryService(ServiceContext context) {
   /// Reads a system while it is kept open.
   @FunctionalInterface
   interface InventoryQuery<T> {
-    T of(ObservedSystem target, VolumeNameResolver names)
-        throws StorageSystemException, IOException;
+    T of(ObservedSystem target, VolumeNameResolver names) throws IOException;
   }
 
-  <T> T read(StorageAddress address, InventoryQuery<T> query)
-      throws StorageSystemException, IOException {
+  <T> T read(StorageAddress address, InventoryQuery<T> query) throws IOException {
     return read(context.observer().locate(address.system()), query);
   }
 
-  private <T> T read(ObservedSystem target, InventoryQuery<T> query)
-      throws StorageSystemException, IOException {
+  private <T> T read(ObservedSystem target, InventoryQuery<T> query) throws IOException {
     return target.read(context.requester(), (_, names) -> query.of(target, names));
   }
 
   /// Collects rows from the given system, or from all. An unreadable system is only a warning,
   /// unless the others return no rows: an empty list must mean that nothing exists.
   <T> InventoryListing<T> list(@Nullable StorageAddress address, InventoryQuery<List<T>> query)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (address != null) {
       var target = context.observer().locate(address.system());
       boolean isEmpty = !target.hasInventory() && address.path().isEmpty();
@@ -180,7 +175,7 @@ public record InventoryService(ServiceContext context) {
     for (var target : targets) {
       try {
         rows.addAll(read(target, tracking));
-      } catch (StorageSystemException | IOException failure) {
+      } catch (IOException failure) {
         skipped.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
       }
     }
@@ -188,7 +183,7 @@ public record InventoryService(ServiceContext context) {
     skipped.forEach(
         (name, failure) -> context.warn("skipping %s: %s".formatted(name, failure.getMessage())));
     if (first != null) {
-      if (first.getValue() instanceof StorageSystemException failure) {
+      if (first.getValue() instanceof StorageException failure) {
         throw failure;
       }
       throw (IOException) first.getValue();

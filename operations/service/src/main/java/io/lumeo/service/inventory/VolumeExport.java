@@ -1,11 +1,11 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.RbdAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -38,10 +38,10 @@ public record VolumeExport(
   private static final int RECONNECT_SECONDS = 600;
 
   /// @param location the system's directory, or the options that select it, quoted for a shell
-  /// @throws StorageSystemException.Unreachable if no client can reach the volume now
+  /// @throws StorageException.Unavailable if no client can reach the volume now
   static VolumeExport of(
       ResolvedStorageSystem target, VolumeNameResolver names, Volume volume, String location)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var address = volume.attributes().address();
     if (address == null) {
       throw unreachable(target, names, volume, location);
@@ -93,13 +93,13 @@ public record VolumeExport(
             "  virsh secret-set-value %s --file KEY_FILE --plain".formatted(secret));
   }
 
-  private static StorageSystemException unreachable(
+  private static StorageException unreachable(
       ResolvedStorageSystem target, VolumeNameResolver names, Volume volume, String location)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var name = names.address(volume).quoted();
     var reason = target.missingAddressReason();
     if (reason.isPresent()) {
-      return new StorageSystemException.Unreachable(
+      return new StorageException.Unavailable(
           "volume %s has no address that clients can connect to: %s".formatted(name, reason.get()));
     }
     var remedy =
@@ -112,7 +112,7 @@ public record VolumeExport(
                     .formatted(
                         action.of().command(), action == RemedyAction.SERVE_POOL ? location : name))
             .orElse("");
-    return new StorageSystemException.Unreachable(
+    return new StorageException.Unavailable(
         "%s is not currently exported%s".formatted(name, remedy));
   }
 

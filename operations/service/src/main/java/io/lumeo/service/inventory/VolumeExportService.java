@@ -1,10 +1,10 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
@@ -14,9 +14,9 @@ public record VolumeExportService(LocalServiceContext context) {
 
   /// How a client or a virtual machine reaches a volume.
   ///
-  /// @throws StorageSystemException.Unreachable if none can now
+  /// @throws StorageException.Unavailable if none can now
   /// @throws IOException if the configuration or the state database cannot be accessed
-  public VolumeExport export(StorageAddress address) throws StorageSystemException, IOException {
+  public VolumeExport export(StorageAddress address) throws IOException {
     var target = context.locator().locate(address.system());
     return context.read(
         target,
@@ -30,7 +30,7 @@ public record VolumeExportService(LocalServiceContext context) {
 
   /// The location of a system, for a command that may run in another directory.
   private static String location(ResolvedStorageSystem target, StorageSystemSelector options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var directory = target.directory();
     if (directory.isPresent()) {
       return HumanFormat.shellQuote(directory.get().toAbsolutePath().normalize().toString());

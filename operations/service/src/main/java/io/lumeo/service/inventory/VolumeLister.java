@@ -17,7 +17,6 @@ import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.StorageAddress;
@@ -94,11 +93,11 @@ public final class VolumeLister {
   ///
   /// @param address a system, pool or volume; null for all systems
   /// @param exact whether to count exclusive space now, which can take minutes
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public VolumeListResult list(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var volumes = select(address, exact, filter);
     return new VolumeListResult(volumes, snapshotCount, now);
   }
@@ -106,10 +105,9 @@ public final class VolumeLister {
   /// Finds one volume.
   ///
   /// @param exact whether to count its exclusive space now
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  public SystemVolumes find(VolumeLookup ref, boolean exact)
-      throws StorageSystemException, IOException {
+  public SystemVolumes find(VolumeLookup ref, boolean exact) throws IOException {
     return new InventoryService(context)
         .read(
             ref.address(),
@@ -123,10 +121,10 @@ public final class VolumeLister {
   /// Counts the exclusive space of volumes now, and caches it for lists.
   ///
   /// @param uuids empty for all volumes of the system; unknown ones are ignored
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
   public SortedMap<String, Long> exclusiveBytes(String system, List<String> uuids)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var target = context.observer().locate(system);
     var inventory = target.inventory();
     var wanted = Set.copyOf(uuids);
@@ -144,10 +142,10 @@ public final class VolumeLister {
   /// Counts the space that deleting each set of snapshots would free. Omits the sets that the
   /// system cannot measure.
   ///
-  /// @throws StorageSystemException if the system cannot be read
+  /// @throws StorageException if the system cannot be read
   /// @throws IOException if a set is empty or a UUID is repeated
   public Map<String, Long> freedBytes(String system, Map<String, List<String>> sets)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var seen = new HashSet<String>();
     var wanted = new HashMap<String, Set<String>>();
     for (var set : sets.entrySet()) {
@@ -165,10 +163,10 @@ public final class VolumeLister {
   /// The properties of one volume as JSON values, with its space counted now.
   ///
   /// @param tags selects the tags to include
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public Map<String, @Nullable Object> show(VolumeLookup ref, UnaryOperator<List<String>> tags)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return new InventoryService(context)
         .read(
             ref.address(),
@@ -188,7 +186,7 @@ public final class VolumeLister {
   /// systems. The snapshots of a volume count as part of it.
   private InventoryListing<SystemVolumes> select(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return new InventoryService(context)
         .list(
             address,
@@ -291,7 +289,7 @@ public final class VolumeLister {
       VolumeNameResolver outline,
       Predicate<Volume> wanted,
       boolean needsUsage)
-      throws StorageSystemException, IOException {
+      throws IOException {
     boolean isUnknown =
         outline.inventory().volumes().stream()
             .filter(wanted)
@@ -317,13 +315,13 @@ public final class VolumeLister {
       VolumeNameResolver names,
       Volume volume,
       UnaryOperator<List<String>> tags)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var one = List.of(volume);
     var counts = counts(target, names.inventory(), one, false);
     try {
       counts.putAll(count(target, names.inventory(), one));
       addUnsharedSnapshots(counts, names.inventory(), one, Set.of());
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       context.warn(
           "cannot compute the space used exclusively by each volume: " + failure.getMessage());
     }
@@ -341,7 +339,7 @@ public final class VolumeLister {
   }
 
   private static Predicate<Volume> within(VolumeNameResolver names, String path)
-      throws StorageSystemException {
+      throws StorageException {
     if (path.isEmpty()) {
       return _ -> true;
     }
@@ -367,7 +365,7 @@ public final class VolumeLister {
 
   private Map<String, Count> counts(
       ObservedSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var counts = new HashMap<String, Count>();
     var unsharedPools = new HashSet<String>();
     for (var pool : inventory.pools()) {
@@ -391,7 +389,7 @@ public final class VolumeLister {
       if (countsSmallPools && !exact && !wanted.isEmpty() && isSmall(pool, all)) {
         try {
           counts.putAll(count(target, inventory, wanted));
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           context.warn("showing cached space usage: " + failure.getMessage());
         }
       }
@@ -463,7 +461,7 @@ public final class VolumeLister {
   }
 
   private Map<String, Count> count(ObservedSystem target, Inventory inventory, List<Volume> volumes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     try (var progress = context.progress(ProgressActivity.STEPS)) {
       var counts =

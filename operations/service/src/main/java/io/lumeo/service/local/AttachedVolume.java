@@ -1,12 +1,12 @@
 package io.lumeo.service.local;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LoopDeviceManager;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,14 +46,14 @@ final class AttachedVolume implements AutoCloseable {
   /// @param sectorBytes the device's sector size; null for 512
   static AttachedVolume attach(
       HostCommandRunner host, Path directory, String address, @Nullable Integer sectorBytes)
-      throws StorageSystemException {
+      throws StorageException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     var volume = new AttachedVolume(host, directory, address);
     try {
       volume.thread.start();
       volume.device = volume.awaitDevice(sectorBytes);
       return volume;
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       volume.close();
       throw e;
     }
@@ -70,7 +70,7 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Retries `losetup` until the file appears.
-  private String awaitDevice(@Nullable Integer sectorBytes) throws StorageSystemException {
+  private String awaitDevice(@Nullable Integer sectorBytes) throws StorageException {
     var attach = LoopDeviceManager.attach(disk(directory), sectorBytes);
     long end = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
@@ -90,14 +90,14 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Returns whether `nbdfuse` exits within the timeout.
-  private boolean awaitExit(long millis) throws StorageSystemException {
+  private boolean awaitExit(long millis) throws StorageException {
     try {
       nbdfuse.get(millis, TimeUnit.MILLISECONDS);
       return true;
     } catch (TimeoutException stillRunning) {
       return false;
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof StorageSystemException failure) {
+      if (e.getCause() instanceof StorageException failure) {
         throw failure;
       }
       throw new IllegalStateException("cannot run nbdfuse", e);
@@ -110,7 +110,7 @@ final class AttachedVolume implements AutoCloseable {
   /// Detaches the volume. `nbdfuse` exits when the kernel releases its file, and is terminated if
   /// that takes too long.
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     boolean interrupted = Thread.interrupted();
     try {
       removeLeftover(host, directory);
@@ -125,7 +125,7 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Removes an attachment, including a partial one left by a killed process.
-  static void removeLeftover(HostCommandRunner host, Path directory) throws StorageSystemException {
+  static void removeLeftover(HostCommandRunner host, Path directory) throws StorageException {
     for (var device : devicesOf(host, directory)) {
       host.run(HostCommand.of("losetup", "--detach", device));
     }
@@ -136,7 +136,7 @@ final class AttachedVolume implements AutoCloseable {
   /// Matches by file name: `losetup --associated` accesses the file and finds nothing once
   /// `nbdfuse` has exited.
   private static List<String> devicesOf(HostCommandRunner host, Path directory)
-      throws StorageSystemException {
+      throws StorageException {
     var end = "/" + directory.getFileName();
     return host.run(
             HostCommand.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))

@@ -1,12 +1,12 @@
 package io.lumeo.service.local;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.NbdServerDirectory;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -28,7 +28,7 @@ final class CertificateCheckingSystem extends ForwardingStorageSystem {
 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageSystemException {
+      throws StorageException {
     var result = super.diagnose(advisors);
     var problems = new ArrayList<>(result.problems());
     try {

@@ -7,7 +7,6 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -40,9 +39,9 @@ public record ConfigurationLocator(ProcessEnvironment environment, StorageSystem
 
   /// Reads the system's inventory.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public VolumeNameResolver names(String system) throws StorageSystemException, IOException {
+  public VolumeNameResolver names(String system) throws IOException {
     var file = fileOf(system);
     if (!file.isUnwritten() && Files.notExists(file.path()) && pool(system).isEmpty()) {
       throw file.missing(new HostResolver(environment).suggestedEntry(system));

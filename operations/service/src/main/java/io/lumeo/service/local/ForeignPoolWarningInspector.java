@@ -1,8 +1,8 @@
 package io.lumeo.service.local;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -33,7 +33,7 @@ record ForeignPoolWarningInspector(
       String address,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try (var directory = TrustedDirectory.open(pool)) {
       directory
           .foreignOwner()
@@ -42,7 +42,7 @@ record ForeignPoolWarningInspector(
                   .formatted(pool, owner))
           .ifPresent(warn);
     } catch (IOException e) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "refusing to mount from %s because its owner is unknown: %s"
               .formatted(pool, e.getMessage()));
     }
@@ -50,7 +50,7 @@ record ForeignPoolWarningInspector(
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageSystemException {
+  public void removeLeftover(String inspection) throws StorageException {
     inspector.removeLeftover(inspection);
   }
 }

@@ -3,9 +3,9 @@ package io.lumeo.service.local;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.process.TimeSource;
+import io.lumeo.block.StorageException;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.UserInteraction;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// The result of polling a host once from a command.
 ///
 /// @param failure the error; null if the host responded
-public record HostPollResult(PollResult result, @Nullable StorageSystemException failure) {
+public record HostPollResult(PollResult result, @Nullable StorageException failure) {
   /// How many hosts are polled in parallel: a poll mostly waits, but each `ssh` is a local process.
   private static final int PARALLELISM = 16;
 
@@ -40,7 +40,7 @@ public record HostPollResult(PollResult result, @Nullable StorageSystemException
       var cost = Duration.ofNanos(Math.max(0, time.nanos() - began));
       return new HostPollResult(
           new PollResult.Success(host, time.instant(), inventory, List.of(), cost), null);
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       var reason = String.valueOf(failure.getMessage());
       return new HostPollResult(
           new PollResult.Failure(host, time.instant(), reason, null), failure);
@@ -49,9 +49,9 @@ public record HostPollResult(PollResult result, @Nullable StorageSystemException
 
   /// Returns the result, or warns if the poll failed.
   ///
-  /// @throws StorageSystemException instead of the warning if this is the only host
+  /// @throws StorageException instead of the warning if this is the only host
   public Optional<PollResult.Success> resultOrWarn(
-      String name, boolean isOnly, UserInteraction requester) throws StorageSystemException {
+      String name, boolean isOnly, UserInteraction requester) throws StorageException {
     if (failure == null) {
       return Optional.of((PollResult.Success) result);
     }

@@ -26,7 +26,6 @@ import io.lumeo.service.client.NbdOverlayInspector;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -68,7 +67,7 @@ public final class HostResolver {
     return (settings, state) -> {
       try {
         return setup(settings, state, false);
-      } catch (StorageSystemException e) {
+      } catch (StorageException e) {
         throw new IllegalArgumentException(String.valueOf(e.getMessage()), e);
       }
     };
@@ -230,9 +229,9 @@ public final class HostResolver {
   ///
   /// @param state the directory for plans and locks
   /// @param sudo whether to use `sudo` regardless of the settings
-  /// @throws StorageSystemException if the SSH destination or the driver options are invalid
+  /// @throws StorageException if the SSH destination or the driver options are invalid
   public ManagedHost setup(HostSettings settings, Path state, boolean sudo)
-      throws StorageSystemException {
+      throws StorageException {
     var host = driver(settings, state, sudo);
     return host.with(
         new AttachmentAwareStorageSystem(
@@ -243,7 +242,7 @@ public final class HostResolver {
   }
 
   private ManagedHost driver(HostSettings settings, Path state, boolean sudo)
-      throws StorageSystemException {
+      throws StorageException {
     var directory = state.toAbsolutePath();
     return switch (settings.location()) {
       case LocalLvm(var deadline, var always) ->
@@ -272,7 +271,7 @@ public final class HostResolver {
       HostSettings.DriverLocation provided,
       CommandRunner commands,
       Path state)
-      throws StorageSystemException {
+      throws StorageException {
     var instrumented = new InstrumentedCommandRunner(commands, environment.time());
     var inspector =
         new MultiHostVolumeInspector(

@@ -27,7 +27,6 @@ import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -102,15 +101,14 @@ public record LocalServiceContext(
   }
 
   @Override
-  public StorageSystemHandle open(String system) throws StorageSystemException, IOException {
+  public StorageSystemHandle open(String system) throws IOException {
     var located = locator().locate(system);
     var opened = located.open();
     return new StorageSystemHandle(opened.setup(), opened.configuration(), located::names);
   }
 
   @Override
-  public StorageSystemHandle openDespiteFaults(String system)
-      throws StorageSystemException, IOException {
+  public StorageSystemHandle openDespiteFaults(String system) throws IOException {
     try {
       return open(system);
     } catch (StateDatabaseException | StorageException.InvalidArgument fault) {
@@ -132,17 +130,16 @@ public record LocalServiceContext(
   }
 
   @Override
-  public ManagedHost open(Configuration configuration, HostSettings host)
-      throws StorageSystemException, IOException {
+  public ManagedHost open(Configuration configuration, HostSettings host) throws IOException {
     return open(configuration, List.of(host)).getFirst();
   }
 
   /// Opens hosts of a configuration, bound to its installation.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public List<ManagedHost> open(Configuration configuration, List<HostSettings> hosts)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var systems = new HostResolver(environment);
     var own = systems.installation(configuration);
     var setups = new ArrayList<ManagedHost>();
@@ -168,30 +165,27 @@ public record LocalServiceContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query)
-      throws StorageSystemException, IOException {
+  public <T> T read(String system, SystemQuery<T> query) throws IOException {
     return read(locator().locate(system), query);
   }
 
   /// Runs a query while the system is kept open.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public <T> T read(ResolvedStorageSystem system, SystemQuery<T> query)
-      throws StorageSystemException, IOException {
+  public <T> T read(ResolvedStorageSystem system, SystemQuery<T> query) throws IOException {
     return system.read(requester, query);
   }
 
   @Override
-  public VolumeNameResolver readConfigured(String system)
-      throws StorageSystemException, IOException {
+  public VolumeNameResolver readConfigured(String system) throws IOException {
     return configurations().names(system);
   }
 
   @Override
   public <T> HostResults<T> collectFromHosts(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var polls = HostPollResult.all(open(configuration, hosts(configuration)), time());
     var all = new ArrayList<T>();
     try (var samples = environment.openState(configuration, "samples").orElse(null)) {
@@ -217,15 +211,14 @@ public record LocalServiceContext(
   }
 
   @Override
-  public Optional<Configuration> findConfiguration(String system)
-      throws StorageSystemException, IOException {
+  public Optional<Configuration> findConfiguration(String system) throws IOException {
     return isSelected(system)
         ? locator().locate(system).configured().configuration()
         : ConfigurationFile.readIfPresent(selector.configuration(), environment);
   }
 
   @Override
-  public Path stateDirectory(String system) throws StorageSystemException, IOException {
+  public Path stateDirectory(String system) throws IOException {
     var configuration = findConfiguration(system);
     if (configuration.isPresent()) {
       return configuration.get().state();
@@ -254,7 +247,7 @@ public record LocalServiceContext(
 
   @Override
   public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var database = environment.openState(configuration, component).orElse(null)) {
       return query.run(Optional.ofNullable(database));
     }
@@ -310,10 +303,9 @@ public record LocalServiceContext(
   ///
   /// @param typed [StorageAddress#system], not empty; a colon may follow
   /// @throws StorageException.NotFound if no configuration has it
-  /// @throws StorageSystemException if the storage system cannot be reached or rejects the request
+  /// @throws StorageException if the storage system cannot be reached or rejects the request
   /// @throws IOException if the configuration or the state database cannot be accessed
-  public HostInConfiguration findConfiguredHost(String typed)
-      throws StorageSystemException, IOException {
+  public HostInConfiguration findConfiguredHost(String typed) throws IOException {
     var system = typed.replaceFirst("(?<=.):$", "");
     var directory = StorageAddress.directoryOf(system);
     if (directory.isPresent()) {

@@ -13,7 +13,6 @@ import io.lumeo.service.StorageSystemForecast;
 import io.lumeo.service.SystemObserver;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,17 +35,17 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
   }
 
   @Override
-  public ResolvedStorageSystem locate(String system) throws StorageSystemException, IOException {
+  public ResolvedStorageSystem locate(String system) throws IOException {
     return context.locator().locate(system);
   }
 
   @Override
-  public List<ResolvedStorageSystem> all() throws StorageSystemException, IOException {
+  public List<ResolvedStorageSystem> all() throws IOException {
     return context.locator().all(context::warn);
   }
 
   @Override
-  public DefaultScope defaultScope() throws StorageSystemException, IOException {
+  public DefaultScope defaultScope() throws IOException {
     var all = all();
     return new DefaultScope(all, context.locator().localSystems(all));
   }
@@ -66,8 +65,7 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
   }
 
   @Override
-  public List<AlertDetails> alerts(@Nullable String system)
-      throws StorageSystemException, IOException {
+  public List<AlertDetails> alerts(@Nullable String system) throws IOException {
     var only = system == null ? null : context.findConfiguredHost(system);
     var configuration = only == null ? context.configuration() : only.configuration();
     try (var database = context.environment().openState(configuration, "alerts").orElse(null)) {
@@ -104,8 +102,7 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
   /// Failures of unconfigured systems do not count: this host may have no LVM.
   @Override
   public HostResults<StorageSystemForecast> forecasts(
-      @Nullable String only, Consumer<StateDatabase> opened)
-      throws StorageSystemException, IOException {
+      @Nullable String only, Consumer<StateDatabase> opened) throws IOException {
     var systems = only == null ? all() : List.of(locate(only));
     var configured = new ArrayList<ConfiguredSystem>();
     for (var system : systems) {
@@ -142,7 +139,7 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
       PollResult.Success poll,
       Optional<Configuration> configuration,
       Map<Path, StateDatabase> databases)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var state = configuration.map(Configuration::state);
     if (state.isPresent() && !databases.containsKey(state.get())) {
       context

@@ -1,8 +1,8 @@
 package io.lumeo.service.local;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.environment.HostConnector;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -17,19 +17,19 @@ record MultiHostVolumeInspector(VolumeFileSystemInspector local, HostConnector c
       String address,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return local.inspect(inspection, address, request, progress);
   }
 
   @Override
   public VolumeFileSystemInspector forHost(@Nullable String destination, boolean sudo)
-      throws StorageSystemException {
+      throws StorageException {
     return NbdVolumeInspector.create(
         destination == null ? connections.local(sudo) : connections.ssh(destination, sudo), false);
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageSystemException {
+  public void removeLeftover(String inspection) throws StorageException {
     local.removeLeftover(inspection);
   }
 }

@@ -9,8 +9,6 @@ import io.lumeo.host.TemporaryMount;
 import io.lumeo.lvm.DeviceFileSystemInspector;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -45,7 +43,7 @@ public record NbdVolumeInspector(HostCommandRunner host, Path directory, boolean
       String address,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try (var volume =
             AttachedVolume.attach(
                 host, deviceDirectory(inspection), address, request.sectorBytes());
@@ -53,32 +51,31 @@ public record NbdVolumeInspector(HostCommandRunner host, Path directory, boolean
       var device = plaintext == null ? volume.device() : plaintext.device().toString();
       return deviceInspection(inspection).inspect(device, true, request, progress);
     } catch (IOException e) {
-      throw IoExceptionMapper.map("decrypt the snapshot", e);
+      throw StorageException.withContext("decrypt the snapshot", e);
     }
   }
 
   /// Returns null if the device is to be inspected as it is.
-  private @Nullable TemporaryMount decrypt(Path device, String name)
-      throws StorageSystemException, IOException {
+  private @Nullable TemporaryMount decrypt(Path device, String name) throws IOException {
     if (!canDecrypt || !DeviceFileSystemInspector.isEncrypted(host, device.toString())) {
       return null;
     }
     try {
       return TemporaryMount.decrypt(device, name);
     } catch (StorageException.Denied | StorageException.InvalidArgument noKey) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "cannot inspect an encrypted device: " + noKey.getMessage());
     }
   }
 
   @Override
-  public void removeLeftover(String inspection) throws StorageSystemException {
+  public void removeLeftover(String inspection) throws StorageException {
     deviceInspection(inspection).removeLeftover();
     if (canDecrypt) {
       try {
         TemporaryMount.removeLeftovers();
       } catch (IOException e) {
-        throw IoExceptionMapper.map("detach the devices of an interrupted inspection", e);
+        throw StorageException.withContext("detach the devices of an interrupted inspection", e);
       }
     }
     AttachedVolume.removeLeftover(host, deviceDirectory(inspection));

@@ -14,7 +14,6 @@ import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.StorageAddress;
@@ -51,28 +50,27 @@ public record ResolvedStorageSystem(
   public interface ConfigurationLoader {
     /// Loads the configuration.
     ///
-    /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+    /// @throws StorageException if the system is invalid or its driver cannot be opened
     /// @throws IOException if the configuration is unreadable or invalid
-    ConfiguredSystem load() throws StorageSystemException, IOException;
+    ConfiguredSystem load() throws IOException;
   }
 
   /// Reads its configuration, but opens no state database.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   @Override
-  public ConfiguredSystem configured() throws StorageSystemException, IOException {
+  public ConfiguredSystem configured() throws IOException {
     return loader.load();
   }
 
   /// The options that select this system from any working directory.
   ///
   /// @param given the options that it was located with
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   @Override
-  public List<String> commandOptions(StorageSystemSelector given)
-      throws StorageSystemException, IOException {
+  public List<String> commandOptions(StorageSystemSelector given) throws IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
     var other =
         loadedConfiguration
@@ -85,9 +83,9 @@ public record ResolvedStorageSystem(
 
   /// The configured system as [its installation][HostResolver#installation] sees it.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public ConfiguredSystem open() throws StorageSystemException, IOException {
+  public ConfiguredSystem open() throws IOException {
     var system = configured();
     if (system.configuration().isEmpty()) {
       return system;
@@ -99,9 +97,9 @@ public record ResolvedStorageSystem(
   /// The system's directory. For a pool specified by directory, the configuration is not read,
   /// since it may be another user's.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Optional<Path> directory() throws StorageSystemException, IOException {
+  public Optional<Path> directory() throws IOException {
     return loadedConfiguration.isPresent()
         ? configured().setup().settings().location().mountDirectory()
         : StorageAddress.directoryOf(name);
@@ -109,11 +107,10 @@ public record ResolvedStorageSystem(
 
   /// How the commands of remedies reach it from any directory.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   @Override
-  public RemedyCommandTarget commandTarget(StorageSystemSelector given)
-      throws StorageSystemException, IOException {
+  public RemedyCommandTarget commandTarget(StorageSystemSelector given) throws IOException {
     var directory =
         loadedConfiguration.isEmpty() ? StorageAddress.directoryOf(name) : Optional.<Path>empty();
     if (directory.isPresent()) {
@@ -127,9 +124,9 @@ public record ResolvedStorageSystem(
 
   /// The reason why the server reports no address for a volume; empty if no server is running.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public Optional<String> missingAddressReason() throws StorageSystemException, IOException {
+  public Optional<String> missingAddressReason() throws IOException {
     var pool = directory().filter(StorageDirectories::containsPool);
     if (pool.isEmpty()) {
       return Optional.empty();
@@ -171,7 +168,7 @@ public record ResolvedStorageSystem(
   /// Runs a query on the system and its basic inventory, and keeps the system open meanwhile.
   @Override
   public <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var _ = reader.keepOpen()) {
       var names = names(reader.basicInventory());
       if (names.inventory().isStale()) {

@@ -11,7 +11,6 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.LastValidConfiguration;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,7 +43,7 @@ record ServerFaultQuery(ProcessEnvironment environment, StorageSystemSelector se
               ? PoolServerClient.find(directory.get())
               : Optional.<PoolServerClient>empty();
       return server.isPresent() ? server.get().faults() : List.of();
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       // The command itself reports an invalid configuration or token if it needs them.
       LOG.log(System.Logger.Level.DEBUG, "cannot ask the server for its faults", e);
       return List.of();

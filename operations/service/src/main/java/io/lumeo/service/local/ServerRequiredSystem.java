@@ -1,10 +1,10 @@
 package io.lumeo.service.local;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.host.AttachmentAwareStorageSystem;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -21,25 +21,25 @@ public final class ServerRequiredSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
     return served().apply(plan, progress);
   }
 
   @Override
   public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return served().resume(unfinished, progress);
   }
 
   @Override
   public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return served().undo(unfinished, progress);
   }
 
-  private StorageSystem served() throws StorageSystemException {
+  private StorageSystem served() throws StorageException {
     if (!AttachmentAwareStorageSystem.driverOf(system).recordsChanges()) {
-      throw new StorageSystemException.Denied(
+      throw new StorageException.Denied(
           "cannot audit the change in %s: its server has stopped; start it, or run the command as the pool's owner"
               .formatted(directory));
     }

@@ -13,7 +13,6 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,14 +38,14 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   /// The system of an address.
   ///
   /// @param system [StorageAddress#system]; empty for the default system
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public ResolvedStorageSystem locate(String system) throws StorageSystemException, IOException {
+  public ResolvedStorageSystem locate(String system) throws IOException {
     if (system.isEmpty()) {
       return defaultSystem();
     }
     if (ObjectStores.isBucket(system)) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "this command does not support buckets: a bucket contains only backups",
           RemedyAction.LIST_BACKUPS
               .of()
@@ -64,10 +63,9 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   /// returns only that one.
   ///
   /// @param warnings receives one line per skipped configuration or system
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<ResolvedStorageSystem> all(Consumer<String> warnings)
-      throws StorageSystemException, IOException {
+  public List<ResolvedStorageSystem> all(Consumer<String> warnings) throws IOException {
     if (options.selectsSystem()) {
       return List.of(defaultSystem());
     }
@@ -107,7 +105,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
           boolean isDefault =
               directory.isEmpty() && untrusted.isEmpty() && host.equals(local(defaults));
           found.put(identity, located(isDefault ? "" : name, host));
-        } catch (StorageSystemException failure) {
+        } catch (StorageException failure) {
           warnings.accept("skipping %s: %s".formatted(name, failure.getMessage()));
         }
       }
@@ -118,10 +116,10 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   /// The local subset of [#all]: this directory's pool; otherwise this host's LVM, systems of the
   /// kinds discovered here, and the only system of a configuration.
   ///
-  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public List<ResolvedStorageSystem> localSystems(List<ResolvedStorageSystem> all)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var defaults = defaultSystem();
     if (options.selectsSystem() || defaultDirectory().isPresent()) {
       return List.of(defaults);
@@ -153,12 +151,12 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
           .map(ResolvedStorageSystem::prefix)
           .filter(it -> !it.isEmpty())
           .toList();
-    } catch (StorageSystemException | IOException _) {
+    } catch (IOException _) {
       return List.of(); // only a hint is lost; the original error is still reported
     }
   }
 
-  private ResolvedStorageSystem defaultSystem() throws StorageSystemException, IOException {
+  private ResolvedStorageSystem defaultSystem() throws IOException {
     var catalog = options.catalog();
     if (Stream.of(options.directory(), options.host(), catalog).filter(Optional::isPresent).count()
         > 1) {
@@ -205,8 +203,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
 
   private record HostEntry(HostSettings settings, Optional<Configuration> configuration) {}
 
-  private ResolvedStorageSystem host(String prefix, String name)
-      throws StorageSystemException, IOException {
+  private ResolvedStorageSystem host(String prefix, String name) throws IOException {
     var defaults = defaultConfiguration();
     if (name.equals(LOCAL)) {
       return located(prefix, local(defaults));
@@ -242,8 +239,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     return configuration.map(Configuration::hosts).orElse(List.of());
   }
 
-  private ResolvedStorageSystem located(String prefix, HostEntry host)
-      throws StorageSystemException {
+  private ResolvedStorageSystem located(String prefix, HostEntry host) throws StorageException {
     var systems = new HostResolver(environment);
     var state = systems.state(options.state(), host.configuration());
     var setup = systems.setup(host.settings(), state, options.sudo());
@@ -278,8 +274,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
 
   // --- pools
 
-  private ResolvedStorageSystem inDirectory(String prefix, Path directory)
-      throws StorageSystemException, IOException {
+  private ResolvedStorageSystem inDirectory(String prefix, Path directory) throws IOException {
     if (StorageDirectories.containsCluster(directory)) {
       var configuration = PoolConfigFiles.readOfCluster(directory);
       return located(
@@ -289,7 +284,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   }
 
   private ResolvedStorageSystem inDirectory(String prefix, Path directory, HostResolver systems)
-      throws StorageSystemException {
+      throws StorageException {
     var state = directory.resolve(PoolConfigFiles.STATE);
     var reader = systems.setup(HostResolver.inDirectory(LOCAL, directory), state, false).system();
     var name = prefix.isEmpty() ? StorageAddress.systemOf(directory) : prefix;
@@ -304,8 +299,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
         () -> otherPrefixes(prefix));
   }
 
-  private ConfiguredSystem configured(Path directory, HostResolver systems)
-      throws StorageSystemException, IOException {
+  private ConfiguredSystem configured(Path directory, HostResolver systems) throws IOException {
     boolean isForeign = isServedByAnotherUser(directory);
     var configuration =
         isForeign
@@ -345,7 +339,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   }
 
   /// Plans and locks are stored next to the catalog, unless the files belong to a pool directory.
-  private ResolvedStorageSystem inFiles(Path catalog) throws StorageSystemException, IOException {
+  private ResolvedStorageSystem inFiles(Path catalog) throws IOException {
     var access = options.filesAccess();
     var systems = new HostResolver(environment, _ -> Optional.of(access));
     var home = options.directoryOfFiles();

@@ -4,7 +4,6 @@ import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertDetails;
 import io.lumeo.block.StorageException;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,18 +14,17 @@ public record AlertService(ServiceContext context) {
   /// The firing, pending and recently resolved alerts of one system, or of all: firing ones first,
   /// then by severity.
   ///
-  /// @throws StorageSystemException if the system is invalid
+  /// @throws StorageException if the system is invalid
   /// @throws IOException if no agent has run or the state cannot be read
-  public List<AlertDetails> list(@Nullable String system)
-      throws StorageSystemException, IOException {
+  public List<AlertDetails> list(@Nullable String system) throws IOException {
     return context.observer().alerts(system);
   }
 
   /// Returns the alert with a fingerprint.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if it does not exist or the state cannot be read
-  public Alert find(String id) throws StorageSystemException, IOException {
+  public Alert find(String id) throws IOException {
     return list(null).stream()
         .map(AlertDetails::alert)
         .filter(any -> any.fingerprint().equals(id))

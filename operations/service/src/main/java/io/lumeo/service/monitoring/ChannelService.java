@@ -17,7 +17,6 @@ import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -83,11 +82,10 @@ public record ChannelService(ServiceContext context) {
 
   /// Sends a test message to a new channel, then adds it and routes alerts to it.
   ///
-  /// @throws StorageSystemException if the test fails or the files cannot be edited
+  /// @throws StorageException if the test fails or the files cannot be edited
   /// @throws IOException if the channel is invalid or exists, or the configuration cannot be
   ///   updated
-  public ChannelView add(ChannelSpec spec, String reason)
-      throws StorageSystemException, IOException {
+  public ChannelView add(ChannelSpec spec, String reason) throws IOException {
     var store = context.configurationStore("");
     synchronized (store.monitor()) {
       var before = store.editor();
@@ -129,9 +127,9 @@ public record ChannelService(ServiceContext context) {
 
   /// Removes a channel, and returns it.
   ///
-  /// @throws StorageSystemException if it does not exist or the files cannot be edited
+  /// @throws StorageException if it does not exist or the files cannot be edited
   /// @throws IOException if a rule or report names it, or the configuration cannot be updated
-  public ChannelView remove(String name, String reason) throws StorageSystemException, IOException {
+  public ChannelView remove(String name, String reason) throws IOException {
     var store = context.configurationStore("");
     synchronized (store.monitor()) {
       var before = store.editor();
@@ -181,7 +179,7 @@ public record ChannelService(ServiceContext context) {
   }
 
   private void test(NotificationChannel channel, Map<SecretSource.InFile, Secret> secrets)
-      throws StorageSystemException {
+      throws StorageException {
     var attempt =
         channel.test(
             new NotificationChannelContext(
@@ -191,7 +189,7 @@ public record ChannelService(ServiceContext context) {
                 },
                 context.time()));
     if (attempt.result() != NotificationDeliveryAttempt.Result.DELIVERED) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "channel '%s' was not added because its test message failed: %s; correct its settings, or skip the test"
               .formatted(channel.name(), attempt.reason()));
     }

@@ -5,6 +5,7 @@ import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.Problem;
@@ -18,8 +19,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import java.io.IOException;
@@ -48,7 +47,7 @@ public record DoctorService(ServiceContext context) {
       HealthCheckReport examination,
       List<String> examined,
       List<String> skipped,
-      @Nullable StorageSystemException failure) {
+      @Nullable StorageException failure) {
     /// Whether any problem is a warning or worse.
     public boolean hasProblems() {
       return examination.count(Severity.CRITICAL) + examination.count(Severity.WARNING) > 0;
@@ -58,9 +57,9 @@ public record DoctorService(ServiceContext context) {
   /// Examines the system that is named, else those of this directory or host and all attached
   /// volumes.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public DoctorResult examine(String name) throws StorageSystemException, IOException {
+  public DoctorResult examine(String name) throws IOException {
     var known = new ArrayList<>(context.observer().attachmentProblems(name));
     context.observer().serverFaults(name).stream()
         .filter(it -> !isExaminedAfresh(it, name))
@@ -78,7 +77,7 @@ public record DoctorService(ServiceContext context) {
                 .ask(name, () -> examineOrFailure(name))
                 .orElseGet(() ->
                     failed(
-                        new StorageSystemException.TimedOut(
+                        new StorageException.TimedOut(
                             "the storage and its backups were not checked, because they did not answer within %d s; fix the problems above first"
                                 .formatted(OUTAGE_TIMEOUT.toSeconds()))));
     return withProblems(systems, known);
@@ -119,14 +118,14 @@ public record DoctorService(ServiceContext context) {
   private DoctorResult examineOrFailure(String name) {
     try {
       return examineSystems(name);
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       return failed(e);
     } catch (IOException e) {
-      return failed(IoExceptionMapper.map("check the storage", e));
+      return failed(StorageException.withContext("check the storage", e));
     }
   }
 
-  private DoctorResult failed(StorageSystemException failure) {
+  private DoctorResult failed(StorageException failure) {
     return new DoctorResult(
         new HealthCheckReport("local", context.now(), List.of(), List.of()),
         List.of(),
@@ -134,7 +133,7 @@ public record DoctorService(ServiceContext context) {
         failure);
   }
 
-  private DoctorResult examineSystems(String name) throws StorageSystemException, IOException {
+  private DoctorResult examineSystems(String name) throws IOException {
 
     if (!name.isEmpty() || context.observer().selector().selectsSystem()) {
       return new DoctorResult(examine(context.observer().locate(name)), List.of(), List.of(), null);
@@ -143,12 +142,12 @@ public record DoctorService(ServiceContext context) {
     var warnings = new ArrayList<String>();
     var examinations = new ArrayList<HealthCheckReport>();
     var examined = new ArrayList<String>();
-    StorageSystemException first = null;
+    StorageException first = null;
     for (var located : scope.checked()) {
       try {
         examinations.add(examine(located));
         examined.add(located.name());
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         if (first == null) {
           first = failure;
         } else {
@@ -178,8 +177,7 @@ public record DoctorService(ServiceContext context) {
         all.stream().flatMap(one -> one.gauges().stream()).toList());
   }
 
-  private HealthCheckReport examine(ObservedSystem target)
-      throws StorageSystemException, IOException {
+  private HealthCheckReport examine(ObservedSystem target) throws IOException {
     var located = target.configured();
     var host = located.setup();
     var configuration = located.configuration();

@@ -13,7 +13,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemForecast;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -58,9 +57,9 @@ public final class ForecastService implements AutoCloseable {
 
   /// Polls the systems, and returns their inventories. Call it once, before the other methods.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public HostResults<Inventory> poll() throws StorageSystemException, IOException {
+  public HostResults<Inventory> poll() throws IOException {
     var systems =
         context.observer().forecasts(address == null ? null : address.system(), databases::add);
     polled.addAll(systems.rows());
@@ -200,8 +199,7 @@ public final class ForecastService implements AutoCloseable {
     databases.forEach(StateDatabase::close);
   }
 
-  private static String uuid(VolumeNameResolver names, StorageAddress address)
-      throws StorageSystemException, IOException {
+  private static String uuid(VolumeNameResolver names, StorageAddress address) throws IOException {
     if (names.isPool(address.path())) {
       var pool = names.pool(address.path());
       var filled = pool.traits().dataPool();

@@ -2,10 +2,10 @@ package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.monitoring.IoSampler;
+import io.lumeo.block.StorageException;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.iostat.IoStatCalculator;
@@ -40,10 +40,9 @@ public final class IoStatService {
   /// Finds a system, without reading its counters yet.
   ///
   /// @param system the SYSTEM of an address; empty for the default system
-  /// @throws StorageSystemException if the system is invalid
+  /// @throws StorageException if the system is invalid
   /// @throws IOException if the system does not exist, or the configuration is invalid
-  public IoStatService(ServiceContext context, String system)
-      throws StorageSystemException, IOException {
+  public IoStatService(ServiceContext context, String system) throws IOException {
     this.context = context;
     this.system = context.observer().locateAsPolled(system);
   }
@@ -51,9 +50,9 @@ public final class IoStatService {
   /// Restricts the volume rows of [#next] to this volume or snapshot, and others that are selected.
   /// The rows of pools, disks and jobs stay as they are.
   ///
-  /// @throws StorageSystemException if the name is unknown or ambiguous
+  /// @throws StorageException if the name is unknown or ambiguous
   /// @throws IOException if a server has not polled the system yet
-  public void selectVolume(String name) throws StorageSystemException, IOException {
+  public void selectVolume(String name) throws IOException {
     selected.add(system.names(system.lastInventory()).volumeOrSnapshot(name).uuid());
   }
 
@@ -68,9 +67,9 @@ public final class IoStatService {
   /// that does not answer yields a report without figures, which says why.
   ///
   /// @param interval is extended if the system refreshes its counters less often
-  /// @throws StorageSystemException if the first reading fails, or the thread is interrupted
+  /// @throws StorageException if the first reading fails, or the thread is interrupted
   /// @throws IOException if the configuration is unreadable or invalid
-  public IoStatReport next(Duration interval) throws StorageSystemException, IOException {
+  public IoStatReport next(Duration interval) throws IOException {
     var earlier = last == null ? first() : last;
     var refresh = Duration.ofSeconds(earlier.sample().refreshSeconds());
     awaitEnd(earlier, refresh.compareTo(interval) > 0 ? refresh : interval);
@@ -92,7 +91,7 @@ public final class IoStatService {
         || selected.contains(row.uuid());
   }
 
-  private Reading first() throws StorageSystemException, IOException {
+  private Reading first() throws IOException {
     var host = system.configured().setup();
     var inventory = system.lastInventory();
     var sample = sampler.read(host, inventory);
@@ -101,7 +100,7 @@ public final class IoStatService {
   }
 
   /// Counters that were read are kept even if no new inventory can be.
-  private Reading following(Reading earlier) throws StorageSystemException, IOException {
+  private Reading following(Reading earlier) throws IOException {
     var sample = IoSample.EMPTY;
     long now = context.time().nanos();
     try {
@@ -111,9 +110,9 @@ public final class IoStatService {
           || !volumes(earlier.sample()).containsAll(volumes(sample))) {
         return new Reading(earlier.host(), sample, now, system.lastInventory(), now);
       }
-    } catch (StorageSystemException.Cancelled stopped) {
+    } catch (StorageException.Cancelled stopped) {
       throw stopped;
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       sample = sample.plus(IoSample.missing(String.valueOf(e.getMessage())));
     }
     return new Reading(earlier.host(), sample, now, earlier.inventory(), earlier.inventoryNanos());
@@ -126,12 +125,12 @@ public final class IoStatService {
         .collect(Collectors.toSet());
   }
 
-  private void awaitEnd(Reading start, Duration interval) throws StorageSystemException {
+  private void awaitEnd(Reading start, Duration interval) throws StorageException {
     try {
       context.time().newWakeup().await(interval.minusNanos(context.time().nanos() - start.nanos()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageSystemException.Cancelled("the measurement was interrupted");
+      throw new StorageException.Cancelled("the measurement was interrupted");
     }
   }
 }

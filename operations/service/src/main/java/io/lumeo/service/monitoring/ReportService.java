@@ -13,7 +13,6 @@ import io.lumeo.reports.HtmlReportRenderer;
 import io.lumeo.reports.MarkdownReportRenderer;
 import io.lumeo.service.local.HostPollResult;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -28,10 +27,9 @@ public record ReportService(LocalServiceContext context) {
   ///
   /// @param name a configured report, `SYSTEM:` for one system, or null for everything
   /// @param html whether to use HTML whatever the configuration says
-  /// @throws StorageSystemException if a system cannot be opened
+  /// @throws StorageException if a system cannot be opened
   /// @throws IOException if the report is not configured or no samples exist
-  public String create(@Nullable String name, Duration period, boolean html)
-      throws StorageSystemException, IOException {
+  public String create(@Nullable String name, Duration period, boolean html) throws IOException {
     if (name != null && (name.endsWith(":") || name.contains("/"))) {
       var covered = context.findConfiguredHost(name);
       return report(covered.configuration(), allOf(new Glob(covered.host())), period, html);
@@ -41,7 +39,7 @@ public record ReportService(LocalServiceContext context) {
   }
 
   private String report(Configuration read, ReportSettings settings, Duration period, boolean html)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var environment = context.environment();
     var state = environment.openState(read, "samples");
     if (state.isEmpty()) {

@@ -11,7 +11,6 @@ import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,9 +58,9 @@ public record SilenceService(ServiceContext context) {
 
   /// All silences, recently expired ones included.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  public List<SilenceView> list() throws StorageSystemException, IOException {
+  public List<SilenceView> list() throws IOException {
     var fixed = handwritten();
     return all().stream().map(one -> view(one, fixed.contains(one))).toList();
   }
@@ -80,9 +79,9 @@ public record SilenceService(ServiceContext context) {
 
   /// Silences one alert, or those with matching labels, from now on.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the request is invalid or the silence cannot be stored
-  public SilenceView add(SilenceRequest wanted) throws StorageSystemException, IOException {
+  public SilenceView add(SilenceRequest wanted) throws IOException {
     if (wanted.comment().isBlank()) {
       throw new StorageException.InvalidArgument("a silence requires a 'comment'");
     }
@@ -91,10 +90,9 @@ public record SilenceService(ServiceContext context) {
 
   /// Ends the silence with an ID, and returns it.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if it does not exist, is defined in the configuration or cannot be removed
-  public List<SilenceView> end(String id, String reason)
-      throws StorageSystemException, IOException {
+  public List<SilenceView> end(String id, String reason) throws IOException {
     var chosen = all().stream().filter(one -> one.id().equals(id)).toList();
     if (chosen.isEmpty()) {
       throw notFound("silence '%s' does not exist".formatted(HumanFormat.sanitize(id)));
@@ -104,10 +102,9 @@ public record SilenceService(ServiceContext context) {
 
   /// Ends the silences that a scope selects, and returns them.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if there are none, or they cannot be removed
-  public List<SilenceView> end(SilenceScope scope, String reason)
-      throws StorageSystemException, IOException {
+  public List<SilenceView> end(SilenceScope scope, String reason) throws IOException {
     var chosen = new ArrayList<Silence>();
     for (var silence : all()) {
       if (scope.selects(silence)) {
@@ -179,7 +176,7 @@ public record SilenceService(ServiceContext context) {
     }
   }
 
-  private List<Silence> all() throws StorageSystemException, IOException {
+  private List<Silence> all() throws IOException {
     var configuration = context.configuration();
     var all = new ArrayList<>(configuration.alerts().silences());
     all.addAll(
@@ -249,8 +246,7 @@ public record SilenceService(ServiceContext context) {
         isConfigured);
   }
 
-  private List<LabelMatcher> matchers(SilenceRequest wanted)
-      throws StorageSystemException, IOException {
+  private List<LabelMatcher> matchers(SilenceRequest wanted) throws IOException {
     if ((wanted.alert() == null) == wanted.matchers().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "specify either an 'alert' ID or 'matchers' such as host=\"db1\"");
@@ -275,7 +271,7 @@ public record SilenceService(ServiceContext context) {
     return matchers;
   }
 
-  private List<LabelMatcher> matchers(String id) throws StorageSystemException, IOException {
+  private List<LabelMatcher> matchers(String id) throws IOException {
     var alert = new AlertService(context).find(id);
     var matchers = new ArrayList<LabelMatcher>();
     matchers.add(new LabelMatcher("alertname", true, false, alert.rule()));

@@ -9,7 +9,6 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.tuning.BenchmarkLimits;
 import io.lumeo.tuning.BenchmarkScratchLocation;
 import io.lumeo.tuning.StorageTuner;
@@ -26,33 +25,33 @@ public record TuningService(
     LocalServiceContext context, BenchmarkScratchLocation place, BenchmarkLimits effort) {
   /// Compares thin pools with these chunk sizes in bytes.
   ///
-  /// @throws StorageSystemException if the benchmark fails
+  /// @throws StorageException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public TuningReport chunkSize(List<Long> candidates) throws StorageSystemException, IOException {
+  public TuningReport chunkSize(List<Long> candidates) throws IOException {
     return benchmark(tuner -> tuner.chunkSize(place, candidates, effort));
   }
 
   /// Measures the overhead of snapshots.
   ///
-  /// @throws StorageSystemException if the benchmark fails
+  /// @throws StorageException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public TuningReport snapshotCost() throws StorageSystemException, IOException {
+  public TuningReport snapshotCost() throws IOException {
     return benchmark(tuner -> tuner.snapshotCost(place, effort));
   }
 
   /// Compares volume layouts.
   ///
-  /// @throws StorageSystemException if the benchmark fails
+  /// @throws StorageException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
-  public TuningReport layout() throws StorageSystemException, IOException {
+  public TuningReport layout() throws IOException {
     return benchmark(tuner -> tuner.layout(place, effort));
   }
 
   private interface TunerTask {
-    TuningReport run(StorageTuner tuner) throws StorageSystemException;
+    TuningReport run(StorageTuner tuner) throws StorageException;
   }
 
-  private TuningReport benchmark(TunerTask work) throws StorageSystemException, IOException {
+  private TuningReport benchmark(TunerTask work) throws IOException {
     context.requireNoDryRun("tuning");
     var located = context.locator().locate(context.selector().selectsSystem() ? "" : "local");
     var system = located.configured();

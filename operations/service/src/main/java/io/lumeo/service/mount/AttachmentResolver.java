@@ -18,7 +18,6 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -71,7 +70,7 @@ record AttachmentResolver(LocalServiceContext context) {
 
   /// Finds a volume and its server, and activates it if necessary.
   Target resolve(StorageAddress address, Attachment.Purpose purpose, boolean readOnly)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var directory = directory(address);
     var gateway = directory.flatMap(GatewayDirectory::at);
     if (gateway.isPresent() && !gateway.get().hasCredentials()) {
@@ -128,7 +127,7 @@ record AttachmentResolver(LocalServiceContext context) {
 
   /// Fails unless a pool's server is running. At boot the pool's disk may still be missing, and
   /// [#resolve] would lock the pool while its server tries to open it.
-  void requirePoolServer(StorageAddress address) throws StorageSystemException, IOException {
+  void requirePoolServer(StorageAddress address) throws IOException {
     var directory = directory(address);
     if (directory.isPresent() && GatewayDirectory.at(directory.get()).isEmpty()) {
       serverSocket(directory.get());
@@ -153,7 +152,7 @@ record AttachmentResolver(LocalServiceContext context) {
   ///
   /// @param timeout limits the wait for the API of a server that is starting
   Optional<Target> resolveWithoutApi(StorageAddress address, boolean readOnly, Duration timeout)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var pool = directory(address).filter(it -> GatewayDirectory.at(it).isEmpty()).orElse(null);
     if (pool == null
         || address.path().contains("/")
@@ -168,11 +167,11 @@ record AttachmentResolver(LocalServiceContext context) {
               () ->
                   PoolServerClient.find(pool)
                       .orElseThrow(() ->
-                          new StorageException.Failed(
+                          new StorageException.Unavailable(
                               "server.json is missing or names no running API"))
                       .status());
       return Optional.empty();
-    } catch (StorageSystemException | IOException e) {
+    } catch (IOException e) {
       context.warn(
           "using only the NBD socket of %s, because its API is unusable: %s"
               .formatted(pool, e.getMessage()));
@@ -209,8 +208,7 @@ record AttachmentResolver(LocalServiceContext context) {
   }
 
   /// Ceph reports the usage of an image only in a full inventory.
-  private Volume withUsage(String system, Volume volume)
-      throws StorageSystemException, IOException {
+  private Volume withUsage(String system, Volume volume) throws IOException {
     return volume.data() != null || volume.kind() != Volume.Kind.THIN
         ? volume
         : context.read(
@@ -242,7 +240,7 @@ record AttachmentResolver(LocalServiceContext context) {
 
   /// Finds an attachment by its mount point, its device, or the address of its volume. The storage
   /// system is asked last, because unmounting must work after its server has died.
-  Match findAttached(String text) throws StorageSystemException, IOException {
+  Match findAttached(String text) throws IOException {
     var all = LocalAttachmentController.SYSTEM.list(_ -> true);
     if (RemoteVolume.isAddress(text)) {
       var name = RemoteVolume.parse(text, Path.of(""), false).address();
@@ -305,8 +303,7 @@ record AttachmentResolver(LocalServiceContext context) {
   }
 
   /// The directory of the address's pool, cluster or gateway.
-  private Optional<Path> directory(StorageAddress address)
-      throws StorageSystemException, IOException {
+  private Optional<Path> directory(StorageAddress address) throws IOException {
     if (context.selector().paths().isSpecified()) {
       throw new StorageException.Unsupported(
           "mounting requires a pool, cluster or gateway directory; specify it with --dir or"
@@ -334,7 +331,7 @@ record AttachmentResolver(LocalServiceContext context) {
     var server =
         RunningServerInfo.find(directory)
             .orElseThrow(() ->
-                new StorageException.Failed(
+                new StorageException.Unavailable(
                     "no server is running for %s".formatted(directory),
                     RemedyAction.SERVE_POOL
                         .of(directory)
@@ -349,8 +346,7 @@ record AttachmentResolver(LocalServiceContext context) {
   /// A volume and, if it is a snapshot, its `VOLUME@SNAPSHOT`.
   private record NamedVolume(Volume volume, @Nullable String snapshot) {}
 
-  private NamedVolume find(String system, StorageAddress address)
-      throws StorageSystemException, IOException {
+  private NamedVolume find(String system, StorageAddress address) throws IOException {
     return context.read(
         system,
         (_, names) -> {

@@ -23,7 +23,6 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -91,9 +90,9 @@ public record AttachmentService(
 
   /// Attaches a volume for use as a raw device. It will never be formatted.
   ///
-  /// @throws StorageSystemException if it cannot be activated or has no address
+  /// @throws StorageException if it cannot be activated or has no address
   /// @throws IOException if it cannot be attached
-  public Path attachDevice(Volume volume) throws StorageSystemException, IOException {
+  public Path attachDevice(Volume volume) throws IOException {
     var device = attach(volume, attachment(volume, Attachment.Purpose.DEVICE));
     markUsed(volume);
     return device;
@@ -103,10 +102,10 @@ public record AttachmentService(
   /// signature.
   ///
   /// @param type null for the existing one, or else ext4
-  /// @throws StorageSystemException.Refused if it holds anything but that file system
+  /// @throws StorageException.Refused if it holds anything but that file system
   /// @throws IOException if it cannot be attached, read or formatted
   public FileSystemDevice attachFileSystem(Volume volume, @Nullable FileSystemType type)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var attachment = attachment(volume, Attachment.Purpose.MANAGED_MOUNT);
     boolean wasAttached = DEVICES.device(volume.uuid()).isPresent();
     var device = attach(volume, attachment);
@@ -126,7 +125,7 @@ public record AttachmentService(
   /// Returns the type of the file system, which a blank volume gets first.
   private String prepare(
       Attachment attachment, Volume volume, Path device, @Nullable FileSystemType type)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (needsFormatting(attachment, volume, device)) {
       var storage = new ProvisioningService(context);
       storage.retag(volume, List.of(FORMATTING), List.of(ProvisioningService.BLANK));
@@ -149,13 +148,13 @@ public record AttachmentService(
   }
 
   private String requireFileSystem(Volume volume, Path device, @Nullable FileSystemType type)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found = FILE_SYSTEMS.probe(device);
 
     var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
     var name = found.orElse("no file system");
     if (wanted.stream().noneMatch(it -> it.typeName().equals(name))) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "volume '%s' contains %s instead of %s, and is not formatted because it may hold data"
               .formatted(volume.name(), name, type == null ? "ext4 or xfs" : type));
     }
@@ -167,20 +166,19 @@ public record AttachmentService(
   /// than the volume. A dead mount without users is replaced. If mounting fails, the volume is
   /// detached again.
   ///
-  /// @throws StorageSystemException if the volume cannot be used, or something else is mounted
-  ///   there
+  /// @throws StorageException if the volume cannot be used, or something else is mounted there
   /// @throws IOException if it cannot be attached or mounted
   public void mount(
       Volume volume, Path mountPoint, @Nullable FileSystemType type, List<String> options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var directory = VolumeMounter.canonical(mountPoint);
     var mounted = existingMount(volume.uuid(), directory);
     if (mounted.isPresent() && type != null && !type.typeName().equals(mounted.get().type())) {
-      throw new StorageSystemException.AlreadyExists(
+      throw new StorageException.AlreadyExists(
           "%s is already mounted as %s, not %s".formatted(directory, mounted.get().type(), type));
     }
     var attachment = attachment(volume, Attachment.Purpose.MANAGED_MOUNT);
-    VolumeMounter.<StorageSystemException>mount(
+    VolumeMounter.<StorageException>mount(
         attachment,
         directory,
         attachment.decrypts() ? options : withDiscards(options),
@@ -191,10 +189,10 @@ public record AttachmentService(
 
   /// Makes a mounted directory or the attached device of a volume appear at `target`.
   ///
-  /// @throws StorageSystemException.AlreadyExists if `target` is mounted differently
+  /// @throws StorageException.AlreadyExists if `target` is mounted differently
   /// @throws IOException if it cannot be mounted
   public void bind(String uuid, Path source, Path target, boolean readOnly, List<String> options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var mounted = existingMount(uuid, target);
     if (mounted.isEmpty()) {
       if (Files.isDirectory(source)) {
@@ -208,7 +206,7 @@ public record AttachmentService(
           readOnly,
           options);
     } else if (mounted.get().readOnly() != readOnly && !isMountedReadOnly(source)) {
-      throw new StorageSystemException.AlreadyExists(
+      throw new StorageException.AlreadyExists(
           "%s is already mounted %s".formatted(target, readOnly ? "writable" : "read-only"));
     }
   }
@@ -303,8 +301,7 @@ public record AttachmentService(
   }
 
   /// The source of a volume, which is activated if necessary.
-  VolumeSource source(String system, Volume volume, boolean readOnly)
-      throws StorageSystemException, IOException {
+  VolumeSource source(String system, Volume volume, boolean readOnly) throws IOException {
     var target = context.locator().locate(system);
 
     var directory = gateway == null ? target.directory() : Optional.of(gateway);
@@ -320,7 +317,7 @@ public record AttachmentService(
       address = context.read(system, (_, names) -> lookup.resolve(names)).attributes().address();
     }
     if (address == null || gateway != null) {
-      throw new StorageSystemException.Unreachable(
+      throw new StorageException.Unavailable(
           gateway == null
               ? "volume '%s' is not exported; start its server".formatted(volume.name())
               : "%s is not the directory of a gateway".formatted(gateway));
@@ -333,17 +330,15 @@ public record AttachmentService(
 
   /// A device of another host could have the same path as one of this host.
   private static VolumeSource localDevice(
-      ResolvedStorageSystem target, String path, boolean readOnly)
-      throws StorageSystemException, IOException {
+      ResolvedStorageSystem target, String path, boolean readOnly) throws IOException {
     if (!target.configured().setup().settings().location().shell().destination().isEmpty()) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "%s is a device of %s; run this on that host".formatted(path, target.name()));
     }
     return new VolumeSource(path, readOnly);
   }
 
-  private Attachment attachment(Volume volume, Attachment.Purpose purpose)
-      throws StorageSystemException, IOException {
+  private Attachment attachment(Volume volume, Attachment.Purpose purpose) throws IOException {
     var source = source("", IncompleteCopyValidator.check(volume), volume.readOnly());
     if (DEVICES.device(volume.uuid()).isEmpty()) {
       requireNoClient("", volume);
@@ -367,7 +362,7 @@ public record AttachmentService(
   }
 
   /// A server takes a moment to notice a disconnect.
-  void requireNoClient(String system, Volume volume) throws StorageSystemException, IOException {
+  void requireNoClient(String system, Volume volume) throws IOException {
     DEVICES.removeIfIncomplete(volume.uuid());
     if (volume.holders().stream().anyMatch(it -> it.access() != VolumeHolder.Access.BLOCKED)) {
       return; // its server decides
@@ -376,24 +371,23 @@ public record AttachmentService(
     while (context.read(system, (storage, _) -> storage.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {
 
-        throw new StorageSystemException.Busy(
+        throw new StorageException.Busy(
             "volume '%s' is in use by another client or host; disconnect that first"
                 .formatted(volume.name()));
       }
     }
   }
 
-  private void markUsed(Volume volume) throws StorageSystemException, IOException {
+  private void markUsed(Volume volume) throws IOException {
     new ProvisioningService(context)
         .retag(volume, List.of(), List.of(ProvisioningService.BLANK, FORMATTING));
   }
 
   /// Empty if nothing is mounted at `path`.
-  private static Optional<MountEntry> existingMount(String uuid, Path path)
-      throws StorageSystemException, IOException {
+  private static Optional<MountEntry> existingMount(String uuid, Path path) throws IOException {
     var mount = mountOf(uuid, path);
     if (mount.isEmpty() && MountTable.read().at(canonical(path)).isPresent()) {
-      throw new StorageSystemException.AlreadyExists(
+      throw new StorageException.AlreadyExists(
           "something else is mounted at %s; unmount it first".formatted(path));
     }
     return mount;

@@ -16,8 +16,6 @@ import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -35,24 +33,24 @@ public record KeyChangeService(LocalServiceContext context) {
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
 
   private interface KeyChange {
-    void run() throws StorageSystemException, IOException;
+    void run() throws IOException;
   }
 
   /// Changes a key. The data is not encrypted again, and existing snapshots keep the old key.
   ///
   /// @param oldKey null for a volume that has no key yet
-  /// @throws StorageSystemException if the volume is not encrypted or is in use elsewhere, or a key
-  ///   is wrong
+  /// @throws StorageException if the volume is not encrypted or is in use elsewhere, or a key is
+  ///   wrong
   /// @throws IOException if a key file is unusable, or the audit log cannot be written
   public void change(StorageAddress address, @Nullable Path oldKey, Path newKey)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var handle = context.open(address.system());
     var names = handle.resolverFactory().apply(handle.host().system().inventory());
     var volume = IncompleteCopyValidator.check(names.volume(address.path()));
     var content = volume.fileSystem();
     boolean isOnHost = content != null && content.isEncrypted();
     if (!isOnHost && !VolumeTags.isEncrypted(volume.tags())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "'%s' is not encrypted, or is inactive; check the name".formatted(volume.name()));
     }
     if (!context.dryRun()) {
@@ -72,10 +70,10 @@ public record KeyChangeService(LocalServiceContext context) {
 
   /// As [#change], for a [RemoteVolume]. Its server sees only writes, so nothing is audited.
   ///
-  /// @throws StorageSystemException if the volume is in use
+  /// @throws StorageException if the volume is in use
   /// @throws IOException if the server refuses, or a key is wrong
   public void changeRemote(String address, Path credentials, @Nullable Path oldKey, Path newKey)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var target =
         AttachmentResolver.resolveRemote(
             RemoteVolume.parse(address, credentials, false), Attachment.Purpose.DEVICE, false);
@@ -85,7 +83,7 @@ public record KeyChangeService(LocalServiceContext context) {
   }
 
   private void audited(StorageSystemHandle handle, Volume volume, KeyChange change)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var title = "change the key of '%s'".formatted(volume.name());
     try (var workspace = context.workspace(handle.configuration())) {
       new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author())
@@ -99,7 +97,7 @@ public record KeyChangeService(LocalServiceContext context) {
                   change.run();
                   return title;
                 } catch (IOException e) {
-                  throw IoExceptionMapper.map(title, e);
+                  throw StorageException.withContext(title, e);
                 }
               },
               done -> done);
@@ -108,7 +106,7 @@ public record KeyChangeService(LocalServiceContext context) {
 
   private void changeOnHost(
       ManagedHost host, StorageAddress address, Volume volume, @Nullable Path oldKey, Path newKey)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (host.throughHelper()) {
       throw new StorageException.Denied(
           "the root helper does not change keys; run the command as root");
@@ -136,7 +134,7 @@ public record KeyChangeService(LocalServiceContext context) {
 
   private void changeInClient(
       AttachmentResolver.Target target, @Nullable Path oldKeyFile, Path newKeyFile)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (!TrustedDirectory.callerIsRoot()) {
       throw new StorageException.Denied(
           "changing a key requires root; run the command again with sudo");

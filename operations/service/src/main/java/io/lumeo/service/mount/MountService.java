@@ -25,7 +25,6 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentResolver.Target;
 import io.lumeo.service.volume.HolderService;
 import io.lumeo.storage.FileSystemInfo;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,10 +128,9 @@ public record MountService(
   /// Mounts a volume, unless it is mounted there and works. One of another user's pool needs
   /// confirmation.
   ///
-  /// @throws StorageSystemException if the volume does not exist or is in use
+  /// @throws StorageException if the volume does not exist or is in use
   /// @throws IOException if the caller is not root or declines, or a mount step fails
-  public MountResult mount(StorageAddress address, MountOptions options)
-      throws StorageSystemException, IOException {
+  public MountResult mount(StorageAddress address, MountOptions options) throws IOException {
     var target =
         StorageWaiter.await(
             options.timeout(),
@@ -149,8 +147,7 @@ public record MountService(
   }
 
   /// A mount that waits, as at boot, and creates nothing does not depend on its pool's API.
-  private Target resolveForMount(StorageAddress address, MountOptions options)
-      throws StorageSystemException, IOException {
+  private Target resolveForMount(StorageAddress address, MountOptions options) throws IOException {
     if (options.timeout().isPositive() && !RemoteVolume.isAddress(address.path())) {
       var resolver = new AttachmentResolver(context);
       if (options.fileSystem() == null && !options.persistent()) {
@@ -173,8 +170,7 @@ public record MountService(
             .equals(target.attachment().id());
   }
 
-  private MountResult mountResolved(Target target, MountOptions options)
-      throws StorageSystemException, IOException {
+  private MountResult mountResolved(Target target, MountOptions options) throws IOException {
     var attachment = target.attachment();
     var mountPoint = VolumeMounter.canonical(options.mountPoint());
     if (Files.exists(mountPoint, LinkOption.NOFOLLOW_LINKS) && !Files.isDirectory(mountPoint)) {
@@ -226,11 +222,11 @@ public record MountService(
   ///
   /// @param keyFile null for those that this host knows
   /// @param decrypt false to attach the ciphertext of an encrypted volume
-  /// @throws StorageSystemException if the volume does not exist or is in use
+  /// @throws StorageException if the volume does not exist or is in use
   /// @throws IOException if the caller is not root or declines, or it cannot be attached
   public MountResult attach(
       StorageAddress address, boolean readOnly, @Nullable Path keyFile, boolean decrypt)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var target = resolve(address, Attachment.Purpose.DEVICE, readOnly);
     if (decrypt) {
       target = target.withKey(keyFile);
@@ -251,10 +247,9 @@ public record MountService(
   /// @param force whether to discard cached writes if the volume's storage does not respond, or to
   ///   take it from a guest or another machine. Needs confirmation
   /// @param persistent whether to remove its line from fstab, even if it is not mounted
-  /// @throws StorageSystemException if the address cannot be resolved
+  /// @throws StorageException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not attached
-  public MountView unmount(String what, boolean force, boolean persistent)
-      throws StorageSystemException, IOException {
+  public MountView unmount(String what, boolean force, boolean persistent) throws IOException {
     var match = new AttachmentResolver(context).findAttached(what);
     var status = match.status().orElse(null);
     var entry = persistent ? fstabEntry(what, match).orElse(null) : null;
@@ -306,10 +301,10 @@ public record MountService(
   /// Takes a volume from one holder, without unmounting anything.
   ///
   /// @param client as for [HolderService#detach]
-  /// @throws StorageSystemException unless exactly one holder matches
+  /// @throws StorageException unless exactly one holder matches
   /// @throws IOException unless `force` is set, or if the audit log is inaccessible
   public MountView detachClient(String volume, @Nullable String client, boolean force)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (!force) {
       holdersOf(volume).requireUnused(volume);
     } else {
@@ -326,7 +321,7 @@ public record MountService(
   }
 
   private Target resolve(StorageAddress address, Attachment.Purpose purpose, boolean readOnly)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (!RemoteVolume.isAddress(address.path())) {
       if (credentials != null || takeOver) {
         throw new StorageException.InvalidArgument(
@@ -342,7 +337,7 @@ public record MountService(
         RemoteVolume.parse(address.path(), credentials, takeOver), purpose, readOnly);
   }
 
-  private VolumeHolders holdersOf(String volume) throws StorageSystemException, IOException {
+  private VolumeHolders holdersOf(String volume) throws IOException {
     var address = StorageAddress.parse(volume);
     return new VolumeHolders(
         0,
@@ -403,8 +398,7 @@ public record MountService(
     return true;
   }
 
-  private void authorize(Target target, boolean isAttached)
-      throws StorageSystemException, IOException {
+  private void authorize(Target target, boolean isAttached) throws IOException {
     var owner = foreignOwner(target);
     if (owner.isPresent()) {
       confirmForeign(target, owner.get());

@@ -2,7 +2,6 @@ package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -17,9 +16,9 @@ public final class StorageWaiter {
   public interface Call<T> {
     /// Makes the call.
     ///
-    /// @throws StorageSystemException if the storage system fails
+    /// @throws StorageException if the storage system fails
     /// @throws IOException if this host fails
-    T run() throws StorageSystemException, IOException;
+    T run() throws IOException;
   }
 
   private StorageWaiter() {}
@@ -27,18 +26,15 @@ public final class StorageWaiter {
   /// Returns the first result of a call.
   ///
   /// @param warnings receives one line if it has to wait
-  /// @throws StorageSystemException if the call fails for another reason, or after the timeout
+  /// @throws StorageException if the call fails for another reason, or after the timeout
   /// @throws IOException likewise
   public static <T> T await(Duration timeout, Consumer<String> warnings, Call<T> call)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var retries = new RetryWindow(timeout, INTERVAL);
     for (boolean isFirst = true; ; isFirst = false) {
       try {
         return call.run();
-      } catch (StorageSystemException.Unreachable
-          | StorageSystemException.TimedOut
-          | StorageException.Failed
-          | ConnectException e) {
+      } catch (StorageException.Unavailable | StorageException.TimedOut | ConnectException e) {
         if (!retries.awaitNextAttempt()) {
           throw e;
         }

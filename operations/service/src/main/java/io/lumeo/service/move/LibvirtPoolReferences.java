@@ -37,7 +37,7 @@ record LibvirtPoolReferences(CommandRunner commands, Consumer<String> warnings) 
                   "the libvirt domain " + name, false, () -> redefine(name, source, target)));
         }
       }
-    } catch (HostCommandException | StorageException.Failed failure) {
+    } catch (HostCommandException | StorageException.Unavailable failure) {
       warnings.accept(
           "warning: cannot list the libvirt domains, so any that use the pool are not updated: "
               + failure.getMessage());
@@ -79,18 +79,19 @@ record LibvirtPoolReferences(CommandRunner commands, Consumer<String> warnings) 
     return Optional.of(sockets.appendTail(result).toString()).filter(text -> !text.equals(xml));
   }
 
-  private String virsh(String... arguments) throws StorageException.Failed, InterruptedException {
+  private String virsh(String... arguments)
+      throws StorageException.Unavailable, InterruptedException {
     try {
       var result =
           commands.run(
               HostCommand.of(Stream.concat(Stream.of("virsh"), Stream.of(arguments)).toList()));
       if (!result.succeeded()) {
-        throw new StorageException.Failed(
+        throw new StorageException.Unavailable(
             "virsh %s failed: %s".formatted(arguments[0], result.errorLine()));
       }
       return result.stdout();
     } catch (HostCommandException e) {
-      throw new StorageException.Failed(String.valueOf(e.getMessage()), e);
+      throw new StorageException.Unavailable(String.valueOf(e.getMessage()), e);
     }
   }
 }

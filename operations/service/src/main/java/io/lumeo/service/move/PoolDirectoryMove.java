@@ -7,7 +7,6 @@ import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.plan.StateFingerprint;
 import io.lumeo.thin.disk.MirrorTarget;
@@ -91,10 +90,10 @@ public final class PoolDirectoryMove implements Closeable {
 
   /// Copies the pool's blocks. The copy stays current afterwards.
   ///
-  /// @throws StorageSystemException if the limit is too low
+  /// @throws StorageException if the limit is too low
   /// @throws IOException if the copy fails or is canceled
   public CopiedPool copy(@Nullable Long bytesPerSecond, ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var limiter = bytesPerSecond == null ? RateLimiter.unlimited() : RateLimiter.of(bytesPerSecond);
     var charged = new AtomicLong();
     try (var io = JobIoMeter.start(poolUuid, "move", target().toString())) {

@@ -30,7 +30,6 @@ import io.lumeo.service.pool.NewPoolValidator;
 import io.lumeo.service.pool.OfflinePoolAuditor;
 import io.lumeo.service.pool.PoolUnitService;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.thin.volume.PoolFiles;
@@ -77,11 +76,11 @@ public record PoolMoveService(LocalServiceContext context) {
   ///
   /// @param directory new or empty; its parent must exist
   /// @param bytesPerSecond null for no limit
-  /// @throws StorageSystemException if it is no Lumeo pool, or the move fails or is canceled
+  /// @throws StorageException if it is no Lumeo pool, or the move fails or is canceled
   /// @throws IOException if the target is unsuitable
   /// @throws InterruptedException if the thread is interrupted
   public PoolMoveReport move(Path directory, @Nullable Long bytesPerSecond)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var target = realPath(directory);
     var handle =
         context.locator().locate("").configured(); // without the state, whose disk may be read-only
@@ -94,7 +93,7 @@ public record PoolMoveService(LocalServiceContext context) {
                 .location()
                 .selectingDirectory()
                 .orElseThrow(() ->
-                    new StorageSystemException.Unsupported(
+                    new StorageException.Unsupported(
                         "only a Lumeo pool in a directory can be moved; select one with --dir, or use pvmove for LVM")));
     PoolDirectoryLocator.rejectCluster(selected);
     var earlier = committedMove(selected, target);
@@ -174,7 +173,7 @@ public record PoolMoveService(LocalServiceContext context) {
 
   /// Returns the space that the move needs.
   private long check(ObservedSystem.ConfiguredSystem handle, Path source, Path target)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (target.toString().matches("(?s).*[\\p{Cntrl}\"'\\\\,:&<].*")) {
       throw new StorageException.InvalidArgument(
           "fstab, systemd and libvirt cannot all name %s; choose a path without quotes and \\,:&<"
@@ -236,7 +235,7 @@ public record PoolMoveService(LocalServiceContext context) {
   }
 
   private List<PoolReference> references(Path source, Path target, Consumer<String> warnings)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var references = new ArrayList<PoolReference>();
     var file = ConfigurationFile.of(context.selector().configuration(), context.environment());
     var sources =
@@ -268,8 +267,7 @@ public record PoolMoveService(LocalServiceContext context) {
     return references;
   }
 
-  private long copy(Path source, Path target, @Nullable Long bytesPerSecond)
-      throws StorageSystemException, IOException {
+  private long copy(Path source, Path target, @Nullable Long bytesPerSecond) throws IOException {
     var server = PoolServerClient.find(source);
     if (server.isPresent()) {
       giveToOwnerOf(source, target);
@@ -291,7 +289,7 @@ public record PoolMoveService(LocalServiceContext context) {
       } else {
         copied = moveUnserved(source, target, bytesPerSecond, progress);
       }
-    } catch (StorageSystemException.Cancelled | InterruptedIOException stop) {
+    } catch (StorageException.Cancelled | InterruptedIOException stop) {
       context.warn(
           "the pool stays in %s unless the copy was complete; to move it, run the command again"
               .formatted(source));
@@ -313,7 +311,7 @@ public record PoolMoveService(LocalServiceContext context) {
   /// It is audited afterwards, because the old disk may reject writes.
   private PoolDirectoryMove.CopiedPool moveUnserved(
       Path source, Path target, @Nullable Long bytesPerSecond, ProgressMonitor progress)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try {
       ThinVolumeManager.replayLog(PoolFiles.in(source));
     } catch (IOException e) {
@@ -367,31 +365,31 @@ public record PoolMoveService(LocalServiceContext context) {
               && RunningServerInfo.recorded(source).stream().allMatch(before::equals);
     } while (isSwitching && retries.awaitNextAttempt());
     if (PoolMoveRecord.in(target).filter(PoolMoveRecord::isCommitted).isEmpty()) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the server has not switched to %s, so the pool is still in %s; see the server's log, and move it again"
               .formatted(target, source));
     }
   }
 
   private static void update(List<PoolReference> references, Path target)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     var failures = new LinkedHashMap<String, Exception>();
     for (var reference : references) {
       try {
         reference.update().apply();
-      } catch (StorageSystemException | IOException failure) {
+      } catch (IOException failure) {
         failures.put("%s (%s)".formatted(reference.description(), failure.getMessage()), failure);
       }
     }
     if (!failures.isEmpty()) {
-      throw new StorageSystemException.PartiallyApplied(
+      throw new StorageException.PartiallyApplied(
           "the pool has moved to %s, but these were not updated: %s; run the command again"
               .formatted(target, String.join(", ", failures.keySet())),
           failures.firstEntry().getValue());
     }
   }
 
-  private Optional<ScrubReport> repair(Path target) throws StorageSystemException, IOException {
+  private Optional<ScrubReport> repair(Path target) throws IOException {
     var moved =
         new LocalServiceContext(
             context.environment(), StorageSystemSelector.DEFAULT, context.requester());

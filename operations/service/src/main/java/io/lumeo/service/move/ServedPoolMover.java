@@ -1,7 +1,7 @@
 package io.lumeo.service.move;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 
 /// Moves the pool of this server.
@@ -10,9 +10,8 @@ public interface ServedPoolMover {
   /// Moves the served pool, and returns when its blocks are copied. The server then restarts its
   /// API and its agent, in the new directory if the move commits. NBD clients stay connected.
   ///
-  /// @throws StorageSystemException if the request is invalid
+  /// @throws StorageException if the request is invalid
   /// @throws IOException if the copy fails or is canceled, or another move is running
   PoolDirectoryMove.CopiedPool move(
-      PoolDirectoryMove.PoolMoveRequest request, ProgressMonitor progress)
-      throws StorageSystemException, IOException;
+      PoolDirectoryMove.PoolMoveRequest request, ProgressMonitor progress) throws IOException;
 }

@@ -9,6 +9,7 @@ import io.lumeo.agent.backup.UnownedBackups;
 import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.runs.BackupScheduler;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.BackupSettings;
@@ -20,7 +21,6 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
@@ -55,9 +55,9 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
 
   /// Finds the problems of all destinations of a system's policies, concurrently.
   ///
-  /// @throws StorageSystemException if the thread is interrupted
+  /// @throws StorageException if the thread is interrupted
   public List<Problem> examine(Configuration configuration, Inventory inventory)
-      throws StorageSystemException {
+      throws StorageException {
     var checks = new LinkedHashMap<Destination, Future<List<Problem>>>();
     var isStuck = stuckRepositories();
     for (var policy : configuration.policies()) {
@@ -106,10 +106,10 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
   /// Finds the [risks][RepositoryRiskCheck] of the repositories that are configured or have
   /// received backups.
   ///
-  /// @throws StorageSystemException if the check is interrupted
+  /// @throws StorageException if the check is interrupted
   public List<Problem> examineRepositories(
       ManagedHost host, Optional<Configuration> configuration, Path state, Inventory inventory)
-      throws StorageSystemException {
+      throws StorageException {
     var catalog = new BackupCatalog(state, context::warn);
     var location = host.settings().location();
     boolean isLocal = location.isDefault() || location.mountDirectory().isPresent();
@@ -145,7 +145,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
 
   /// The agent may lack permissions or variables that this process has.
   private List<Problem> agentProblems(Configuration configuration, String host)
-      throws StorageSystemException {
+      throws StorageException {
     var problems = new ArrayList<Problem>();
     try {
       var open =
@@ -178,9 +178,9 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
   /// Returns the volumes without the tags of backups that have
   /// [vanished][LastBackupRecorder#hasVanished].
   ///
-  /// @throws StorageSystemException if the thread is interrupted
+  /// @throws StorageException if the thread is interrupted
   public List<Volume> withoutVanishedBackups(List<Volume> volumes, ObservedSystem system)
-      throws StorageSystemException {
+      throws StorageException {
     var state = system.stateDirectory().orElse(null);
     if (state == null
         || volumes.stream().allMatch(volume -> VolumeTags.lastBackupIn(volume.tags()).isEmpty())) {
@@ -236,7 +236,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
       PolicyDestinations destinations,
       BackupSettings settings,
       List<Volume> volumes)
-      throws StorageSystemException {
+      throws StorageException {
     try (var session = destinations.open(settings)) {
       if (session.catalog().requireExpected(session.store()).isEmpty()) {
         return List.of(
@@ -247,7 +247,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
       }
       try {
         session.password();
-      } catch (StorageSystemException.InvalidArgument _) {
+      } catch (StorageException.InvalidArgument _) {
         return List.of(); // only the agent has the password in its environment
       }
       var listing = session.list();
@@ -289,7 +289,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
   }
 
   private static <T> T await(Future<T> check, Duration timeout, Function<String, T> onFailure)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return check.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
@@ -299,7 +299,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
           "the destination did not answer within " + HumanFormat.duration(timeout));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageSystemException.Cancelled("the check of the backups was interrupted");
+      throw new StorageException.Cancelled("the check of the backups was interrupted");
     } finally {
       check.cancel(true);
     }

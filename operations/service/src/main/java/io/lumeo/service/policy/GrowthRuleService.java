@@ -12,7 +12,6 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.config.ConfigurationChecker;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.Change;
@@ -61,7 +60,7 @@ public record GrowthRuleService(ServiceContext context) {
 
   /// Adds or changes the rule of a volume. Null settings keep their values or defaults.
   ///
-  /// @throws StorageSystemException if the volume does not exist, or the rule would have no effect
+  /// @throws StorageException if the volume does not exist, or the rule would have no effect
   /// @throws IOException if a setting is invalid, or the configuration cannot be updated
   public GrowthRuleView set(
       StorageAddress address,
@@ -69,7 +68,7 @@ public record GrowthRuleService(ServiceContext context) {
       @Nullable String step,
       @Nullable Long maximumBytes,
       String reason)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var names = context.readConfigured(address.system());
     var volume = names.volume(address.path());
     var host = names.inventory().system();
@@ -115,10 +114,9 @@ public record GrowthRuleService(ServiceContext context) {
   /// Removes a rule for volumes, and returns it.
   ///
   /// @param address its path is the name of the rule, or else of its volume
-  /// @throws StorageSystemException if there is no such rule
+  /// @throws StorageException if there is no such rule
   /// @throws IOException if the configuration cannot be updated
-  public GrowthRuleView remove(StorageAddress address, String reason)
-      throws StorageSystemException, IOException {
+  public GrowthRuleView remove(StorageAddress address, String reason) throws IOException {
     var store = context.configurationStore(address.system());
     synchronized (store.monitor()) {
       var before = store.editor();
@@ -145,7 +143,7 @@ public record GrowthRuleService(ServiceContext context) {
 
   /// Reads no system, since the volume may be gone.
   private static GrowthSettings find(Configuration configuration, StorageAddress address)
-      throws StorageSystemException {
+      throws StorageException {
     boolean namesHost =
         configuration.hosts().stream().anyMatch(it -> it.name().equals(address.system()));
     var rules =
@@ -161,7 +159,7 @@ public record GrowthRuleService(ServiceContext context) {
         .findFirst()
         .or(() -> ofVolume.size() == 1 ? Optional.of(ofVolume.getFirst()) : Optional.empty())
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "growth rule '%s' does not exist; rules for volumes: %s"
                     .formatted(
                         HumanFormat.sanitize(address.path()),
@@ -178,7 +176,7 @@ public record GrowthRuleService(ServiceContext context) {
       Volume volume,
       GrowthSettings rule,
       List<GrowthSettings> all)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var settings =
         configuration.hosts().stream()
             .filter(it -> it.name().equals(host))
@@ -187,7 +185,7 @@ public record GrowthRuleService(ServiceContext context) {
     var system = context.open(configuration, settings).system();
     var ineffective = IneffectiveSetting.of(rule, all, List.of(system.inventory()));
     if (ineffective.isPresent()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "the growth rule would have no effect: " + ineffective.get().reason());
     }
     if (rule.target() instanceof GrowthSettings.VolumeTarget target

@@ -16,7 +16,6 @@ import io.lumeo.service.ObservedSystem.ConfiguredSystem;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocalStateSession;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -70,12 +69,12 @@ public record MaintenanceService(LocalServiceContext context) {
   /// Moves the snapshots that policies no longer keep to the trash, after confirmation.
   ///
   /// @param address its path is one policy, which may have been removed, or empty for all
-  /// @throws StorageSystemException if the selected system fails
+  /// @throws StorageException if the selected system fails
   /// @throws IOException if the policy does not exist, the caller declines, or the state is
   ///   inaccessible
   /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> prune(StorageAddress address)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var policy = address.path().isEmpty() ? null : address.path();
     var located = located(address);
     var covering =
@@ -127,8 +126,7 @@ public record MaintenanceService(LocalServiceContext context) {
   }
 
   private List<OperationResult> trim(
-      LocalStateSession session, ManagedHost host, List<TrimSettings> trims)
-      throws StorageSystemException, IOException {
+      LocalStateSession session, ManagedHost host, List<TrimSettings> trims) throws IOException {
     var run =
         session.runContext(host, ForecastSource.none(), context.requester().stop()::isRequested);
     var lines = new ArrayList<OperationResult>();
@@ -150,8 +148,7 @@ public record MaintenanceService(LocalServiceContext context) {
   }
 
   /// The selected system; empty for all configured hosts.
-  private Optional<ConfiguredSystem> located(StorageAddress address)
-      throws StorageSystemException, IOException {
+  private Optional<ConfiguredSystem> located(StorageAddress address) throws IOException {
     if (address.system().isEmpty()
         && context.selector().host().isEmpty()
         && (context.selector().configuration() != null || Files.exists(context.file().path()))) {
@@ -167,7 +164,7 @@ public record MaintenanceService(LocalServiceContext context) {
       Configuration configuration,
       @Nullable String policy,
       AtomicBoolean found)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var known = configuration.policyIds();
     var retention = new RetentionRun(session.runContext(host));
     if (policy != null && !known.contains(policy)) {

@@ -6,6 +6,7 @@ import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.BackupSettings;
@@ -13,7 +14,6 @@ import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,8 +24,7 @@ import java.util.Optional;
 record PolicyDestinations(
     ServiceContext context, Configuration configuration, ResolvedPolicy policy) {
   /// Empty for the target of a migration, which is not among the hosts.
-  Optional<UnownedCopies> unownedCopies(SnapshotCopySettings settings)
-      throws StorageSystemException, IOException {
+  Optional<UnownedCopies> unownedCopies(SnapshotCopySettings settings) throws IOException {
     for (var host : configuration.hosts()) {
       if (host.name().equals(settings.to())) {
         var there = SnapshotCopyTarget.on(context.open(configuration, host), settings.pool());
@@ -36,7 +35,7 @@ record PolicyDestinations(
     return Optional.empty();
   }
 
-  RepositorySession open(BackupSettings settings) throws StorageSystemException {
+  RepositorySession open(BackupSettings settings) throws StorageException {
     return new RepositorySession(
         settings.repository(),
         false,
@@ -45,7 +44,7 @@ record PolicyDestinations(
         context.time());
   }
 
-  List<PolicyRunService.Adoption> adopt() throws StorageSystemException, IOException {
+  List<PolicyRunService.Adoption> adopt() throws IOException {
     var volumes = new ArrayList<Volume>();
     for (var host : context.hosts(configuration)) {
       if (policy.settings().volumes().stream()

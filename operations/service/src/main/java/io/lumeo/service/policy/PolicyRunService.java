@@ -22,7 +22,6 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,11 +44,10 @@ public record PolicyRunService(ServiceContext context) {
   /// Runs the hooks and snapshots of a policy, its retention, and then its backups. Replication is
   /// left to the agent, but an unusable destination is a failure.
   ///
-  /// @throws StorageSystemException if the policy does not exist
+  /// @throws StorageException if the policy does not exist
   /// @throws IOException if the configuration or the state database cannot be read
   /// @throws InterruptedException if the thread is interrupted
-  public PolicyRunResult run(String id)
-      throws StorageSystemException, IOException, InterruptedException {
+  public PolicyRunResult run(String id) throws IOException, InterruptedException {
     var configuration = context.configuration();
     var policy = ResolvedPolicy.of(configuration.policy(id));
     new EffectAuthorizer(context).authorizeRun(policy.settings());
@@ -100,7 +98,7 @@ public record PolicyRunService(ServiceContext context) {
             .unownedCopies(copies)
             .flatMap(UnownedCopies::warning)
             .ifPresent(context::warn);
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         results.add(
             OperationResult.of(run.name(), copies.to(), new JobActionResult.Failed(failure))
                 .withVerb(SnapshotCopyRun.VERB));
@@ -117,9 +115,9 @@ public record PolicyRunService(ServiceContext context) {
   /// Puts the backups and replicated snapshots of an installation with the same identity under a
   /// policy's retention, after confirmation.
   ///
-  /// @throws StorageSystemException if the policy does not exist or a destination is inaccessible
+  /// @throws StorageException if the policy does not exist or a destination is inaccessible
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public List<Adoption> adopt(String id) throws StorageSystemException, IOException {
+  public List<Adoption> adopt(String id) throws IOException {
     var configuration = context.configuration();
     return new PolicyDestinations(
             context, configuration, ResolvedPolicy.of(configuration.policy(id)))
@@ -128,10 +126,9 @@ public record PolicyRunService(ServiceContext context) {
 
   /// Whether each snapshot is kept and why, by one policy or by all.
   ///
-  /// @throws StorageSystemException if the only host is unreachable
+  /// @throws StorageException if the only host is unreachable
   /// @throws IOException if the policy does not exist or the configuration cannot be read
-  public HostResults<RetentionExplanation.Line> retention(@Nullable String id)
-      throws StorageSystemException, IOException {
+  public HostResults<RetentionExplanation.Line> retention(@Nullable String id) throws IOException {
     var configuration = context.configuration();
     var policies =
         configuration.policiesAndCopies().stream()
@@ -159,9 +156,9 @@ public record PolicyRunService(ServiceContext context) {
 
   /// Explains the current decision of each growth rule.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public HostResults<GrowthStatus> growth() throws StorageSystemException, IOException {
+  public HostResults<GrowthStatus> growth() throws IOException {
     var configuration = context.configuration();
     return context.collectFromHosts(
         configuration, (inventory, forecasts) -> growth(configuration, inventory, forecasts.get()));
@@ -169,10 +166,9 @@ public record PolicyRunService(ServiceContext context) {
 
   /// Explains the growth rules, and the pools that no rule covers but that extend themselves.
   ///
-  /// @throws StorageSystemException if the selected system fails
+  /// @throws StorageException if the selected system fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public HostResults<AutoExtendExplanation> explainGrowth()
-      throws StorageSystemException, IOException {
+  public HostResults<AutoExtendExplanation> explainGrowth() throws IOException {
     var configuration = context.configuration();
     return context.collectFromHosts(
         configuration,
@@ -201,8 +197,7 @@ public record PolicyRunService(ServiceContext context) {
   /// Work on one host.
   @FunctionalInterface
   interface HostOperation {
-    List<OperationResult> run(ManagedHost host)
-        throws StorageSystemException, IOException, InterruptedException;
+    List<OperationResult> run(ManagedHost host) throws IOException, InterruptedException;
   }
 
   List<OperationResult> forEach(Configuration configuration, HostOperation work)
@@ -211,7 +206,7 @@ public record PolicyRunService(ServiceContext context) {
     for (var host : context.hosts(configuration)) {
       try {
         results.addAll(work.run(context.open(configuration, host)));
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         results.add(OperationResult.of(host.name(), "", new JobActionResult.Failed(failure)));
       }
       context.refresh(host.name());

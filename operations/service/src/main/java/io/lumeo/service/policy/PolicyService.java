@@ -21,7 +21,6 @@ import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.service.config.ConfigurationChecker;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -111,16 +110,16 @@ public record PolicyService(ServiceContext context) {
   public interface PolicyEdit {
     /// Applies the edit.
     ///
-    /// @throws StorageSystemException if the policy cannot be edited
+    /// @throws StorageException if the policy cannot be edited
     /// @throws IOException if the caller declines or lacks permission
-    EditedSources of(PolicyEditor editor) throws StorageSystemException, IOException;
+    EditedSources of(PolicyEditor editor) throws IOException;
   }
 
   /// Lists the policies.
   ///
-  /// @throws StorageSystemException if the state query fails
+  /// @throws StorageException if the state query fails
   /// @throws IOException if the configuration or the state database cannot be read
-  public List<PolicySummary> list() throws StorageSystemException, IOException {
+  public List<PolicySummary> list() throws IOException {
     var configuration = context.configuration();
     var backups = new BackupCatalog(configuration.state(), context::warn).read().lastBackups();
     return context.withState(
@@ -134,17 +133,17 @@ public record PolicyService(ServiceContext context) {
 
   /// Describes a policy.
   ///
-  /// @throws StorageSystemException if it does not exist
+  /// @throws StorageException if it does not exist
   /// @throws IOException if the configuration or the state database cannot be read
-  public PolicyDetails details(String id) throws StorageSystemException, IOException {
+  public PolicyDetails details(String id) throws IOException {
     return details(find(context.configuration(), id), status(id));
   }
 
   /// The last run and the state of the copies.
   ///
-  /// @throws StorageSystemException if the policy does not exist
+  /// @throws StorageException if the policy does not exist
   /// @throws IOException if the configuration or the state database cannot be read
-  public PolicyStatus status(String id) throws StorageSystemException, IOException {
+  public PolicyStatus status(String id) throws IOException {
     var configuration = context.configuration();
     var policy = configuration.policy(id);
     return context.withState(configuration, "runs", state -> status(state, configuration, policy));
@@ -152,10 +151,9 @@ public record PolicyService(ServiceContext context) {
 
   /// The next `count` runs of one policy, or of each enabled one, the soonest first.
   ///
-  /// @throws StorageSystemException if the policy does not exist
+  /// @throws StorageException if the policy does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<UpcomingPolicyRun> nextRuns(@Nullable String id, int count)
-      throws StorageSystemException, IOException {
+  public List<UpcomingPolicyRun> nextRuns(@Nullable String id, int count) throws IOException {
     var configuration = context.configuration();
     var all =
         id == null
@@ -177,11 +175,11 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @param id null to derive it from the first volume
   /// @param volumes addresses or patterns, all in one configuration
-  /// @throws StorageSystemException if a volume does not exist or the ID is in use
+  /// @throws StorageException if a volume does not exist or the ID is in use
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult add(
       @Nullable String id, List<StorageAddress> volumes, PolicyChange settings, String reason)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var selection = select(volumes, settings);
     return edit(
         selection.store(),
@@ -197,11 +195,11 @@ public record PolicyService(ServiceContext context) {
   /// Changes a policy.
   ///
   /// @param volumes empty to keep its volumes
-  /// @throws StorageSystemException if the policy or a volume does not exist
+  /// @throws StorageException if the policy or a volume does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult change(
       String id, List<StorageAddress> volumes, PolicyChange settings, String reason)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var selection = select(volumes, settings);
     return edit(
         selection.store(),
@@ -211,10 +209,9 @@ public record PolicyService(ServiceContext context) {
 
   /// Pauses or resumes a policy. Idempotent.
   ///
-  /// @throws StorageSystemException if the policy does not exist
+  /// @throws StorageException if the policy does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  public PolicyEditResult pause(String id, boolean paused, String reason)
-      throws StorageSystemException, IOException {
+  public PolicyEditResult pause(String id, boolean paused, String reason) throws IOException {
     return edit(
         context.configurationStore(""),
         reason,
@@ -227,10 +224,9 @@ public record PolicyService(ServiceContext context) {
 
   /// Removes a policy, after confirmation. Its snapshots stay.
   ///
-  /// @throws StorageSystemException if the policy does not exist
+  /// @throws StorageException if the policy does not exist
   /// @throws IOException if the caller declines or the configuration cannot be updated
-  public PolicyEditResult remove(String id, String reason)
-      throws StorageSystemException, IOException {
+  public PolicyEditResult remove(String id, String reason) throws IOException {
     return edit(
         context.configurationStore(""),
         reason,
@@ -250,10 +246,10 @@ public record PolicyService(ServiceContext context) {
 
   /// Validates an edit and, unless this is a dry run, activates it.
   ///
-  /// @throws StorageSystemException if the edit is rejected
+  /// @throws StorageException if the edit is rejected
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult edit(ConfigurationStore store, String reason, PolicyEdit edit)
-      throws StorageSystemException, IOException {
+      throws IOException {
     synchronized (store.monitor()) {
       var editor = store.editor();
       var edited = edit.of(editor);
@@ -287,7 +283,7 @@ public record PolicyService(ServiceContext context) {
       ConfigurationStore store, PolicyChange change, List<Inventory> systems) {}
 
   private ResolvedVolumes select(List<StorageAddress> volumes, PolicyChange settings)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var store = context.configurationStore(volumes.isEmpty() ? "" : volumes.getFirst().system());
     var selectors = new ArrayList<VolumeSelector>();
     var systems = new HashMap<String, VolumeNameResolver>();
@@ -390,7 +386,7 @@ public record PolicyService(ServiceContext context) {
   }
 
   private static ResolvedPolicy find(Configuration configuration, String id)
-      throws StorageSystemException {
+      throws StorageException {
     return ResolvedPolicy.of(configuration.policy(id));
   }
 }

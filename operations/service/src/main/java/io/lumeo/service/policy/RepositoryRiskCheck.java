@@ -1,6 +1,7 @@
 package io.lumeo.service.policy;
 
 import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.BackupImage;
@@ -12,9 +13,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,7 +36,7 @@ record RepositoryRiskCheck(
 
   private static final int MIN_FREE_PERCENT = 2;
 
-  List<Problem> checkDisk() throws StorageSystemException {
+  List<Problem> checkDisk() throws StorageException {
     var problems = new ArrayList<Problem>();
     try {
       if (!ObjectStores.isBucket(session.address())
@@ -63,12 +62,12 @@ record RepositoryRiskCheck(
         }
       }
     } catch (IOException e) {
-      throw IoExceptionMapper.map("examine " + session.address(), e);
+      throw StorageException.withContext("examine " + session.address(), e);
     }
     return problems;
   }
 
-  List<Problem> checkKeys() throws StorageSystemException {
+  List<Problem> checkKeys() throws StorageException {
     var encrypted =
         inventory.volumes().stream()
             .filter(volume ->
@@ -106,11 +105,11 @@ record RepositoryRiskCheck(
   }
 
   private static Optional<VolumeKeys> keysOf(BlobReader blobs, VolumeBackup backup)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return VolumeKeys.parse(
           ByteBuffer.wrap(BackupImage.open(blobs, backup).read(VolumeKeys.HEADER)));
-    } catch (StorageSystemException.Damaged _) {
+    } catch (StorageException.Damaged _) {
       return Optional.empty(); // no key opens it, which a verification reports
     }
   }

@@ -14,7 +14,6 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.environment.PoolLocation;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import io.lumeo.thin.repair.PoolMetadataRecovery;
@@ -80,9 +79,9 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
 
   /// The dm-thin status line, from the pool's server if one runs.
   ///
-  /// @throws StorageSystemException if the server is unreachable or returns an error
+  /// @throws StorageException if the server is unreachable or returns an error
   /// @throws IOException if the pool cannot be opened
-  public PoolStatusLineView status() throws StorageSystemException, IOException {
+  public PoolStatusLineView status() throws IOException {
     pool.rejectCluster();
     var server =
         pool.isDirectory()

@@ -9,7 +9,6 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
@@ -24,11 +23,9 @@ public record PoolService(ServiceContext context) {
 
   /// Changes one property of a pool or volume group, in a single plan.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult update(StorageAddress pool, PoolUpdateRequest wanted)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult update(StorageAddress pool, PoolUpdateRequest wanted) throws IOException {
     return ChangeRunner.runOne(
         context,
         pool.system(),
@@ -37,12 +34,11 @@ public record PoolService(ServiceContext context) {
 
   /// Extends the data, the metadata, or both. At least one must be given.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult extend(
       StorageAddress pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return ChangeRunner.run(
         context,
         context.openDespiteFaults(pool.system()),
@@ -52,11 +48,10 @@ public record PoolService(ServiceContext context) {
   /// Changes the settings of a thin pool, in as many plans as its driver needs.
   ///
   /// @param summary for the report
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult configure(StorageAddress pool, PoolUpdateRequest settings, String summary)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return ChangeRunner.run(
         context,
         pool.system(),
@@ -72,12 +67,11 @@ public record PoolService(ServiceContext context) {
   ///
   /// @param settings may contain only the maximum size; without one, the pool keeps its maximum
   /// @param thresholdPercent 0 to disable
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult autoExtend(
       StorageAddress pool, PoolUpdateRequest settings, int thresholdPercent, int stepPercent)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return ChangeRunner.runOne(
         context,
         pool.system(),
@@ -86,11 +80,9 @@ public record PoolService(ServiceContext context) {
 
   /// Sends a dm-thin message, such as `create_thin 0`.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult sendMessage(StorageAddress pool, String message)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult sendMessage(StorageAddress pool, String message) throws IOException {
     return ChangeRunner.run(
         context,
         pool.system(),
@@ -103,10 +95,9 @@ public record PoolService(ServiceContext context) {
 
   /// Resets the error counts of a pool's disk.
   ///
-  /// @throws StorageSystemException if the pool does not exist or counts no errors
+  /// @throws StorageException if the pool does not exist or counts no errors
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult clearErrors(StorageAddress pool)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult clearErrors(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
         context,
         pool.system(),
@@ -115,9 +106,9 @@ public record PoolService(ServiceContext context) {
 
   /// The pool of that name; without a name, the only one that `wanted` accepts.
   ///
-  /// @throws StorageSystemException.Refused if there are several
+  /// @throws StorageException.Refused if there are several
   public static Pool find(VolumeNameResolver names, String name, Predicate<Pool> wanted)
-      throws StorageSystemException {
+      throws StorageException {
     if (!name.isEmpty()) {
       return names.pool(name);
     }
@@ -127,13 +118,13 @@ public record PoolService(ServiceContext context) {
     }
     var system = names.systemName();
     if (pools.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "no matching pool found on %s".formatted(system),
           RemedyAction.SERVE_POOL
               .of()
               .withInstruction("create one with '{command}', or specify its directory with --dir"));
     }
-    throw new StorageSystemException.Refused(
+    throw new StorageException.Refused(
         "%s has several pools; specify one of: %s"
             .formatted(
                 system,
@@ -196,7 +187,7 @@ public record PoolService(ServiceContext context) {
   }
 
   private static Pool thinPool(VolumeNameResolver names, StorageAddress address)
-      throws StorageSystemException {
+      throws StorageException {
     return address.path().isEmpty()
         ? find(names, "", Pool::isThin)
         : names.pool(address.path(), "thin pool", Pool::isThin);

@@ -82,7 +82,7 @@ public final class PoolUnitService {
       } else {
         start(unit.name(), previous);
       }
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           ("the server for %s did not start as user %s, so the change was undone; see"
                   + " \"journalctl -u '%s'\", and use --rest if another server has its port")
               .formatted(pool, unit.user(), unit.name()));

@@ -1,6 +1,6 @@
 package io.lumeo.service.pool;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ public record PoolUpdateRequest(
     @Nullable Long commitPeriodSeconds,
     @Nullable Boolean reserveSpace) {
   /// The change of the pool with this uuid.
-  Change toChange(String pool) throws StorageSystemException {
+  Change toChange(String pool) throws StorageException {
     var changes = new ArrayList<Change>();
     if (dataSizeBytes != null) {
       changes.add(new Change.ExtendPoolData(pool, dataSizeBytes));
@@ -42,7 +42,7 @@ public record PoolUpdateRequest(
     var simplest = options.toPortableChanges();
     changes.addAll(simplest.size() > 1 ? List.of(options) : simplest); // a request is one plan
     if (changes.size() != 1) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "specify exactly one of dataSizeBytes, metadataSizeBytes, devices or settings");
     }
     return changes.getFirst();

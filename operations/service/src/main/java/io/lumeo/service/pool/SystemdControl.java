@@ -33,7 +33,7 @@ record SystemdControl(CommandRunner commands) {
   void runChecked(String... command) throws IOException, InterruptedException {
     var result = run(command);
     if (!result.succeeded()) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "'%s' failed: %s".formatted(String.join(" ", command), result.errorLine()));
     }
   }
@@ -42,7 +42,7 @@ record SystemdControl(CommandRunner commands) {
     try {
       return commands.run(HostCommand.of(List.of(command)).withTimeout(TIMEOUT));
     } catch (HostCommandException e) {
-      throw new StorageException.Failed(String.valueOf(e.getMessage()), e);
+      throw new StorageException.Unavailable(String.valueOf(e.getMessage()), e);
     }
   }
 }

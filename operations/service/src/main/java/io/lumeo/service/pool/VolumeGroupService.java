@@ -1,9 +1,9 @@
 package io.lumeo.service.pool;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
@@ -17,41 +17,33 @@ import java.util.function.Function;
 public record VolumeGroupService(ServiceContext context) {
   /// Adds blank block devices.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult addDevices(StorageAddress group, List<String> devices)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult addDevices(StorageAddress group, List<String> devices) throws IOException {
     return onGroup(group, uuid -> new Change.AddDevices(uuid, List.copyOf(devices)));
   }
 
   /// Restores the metadata from the backup with this file name, after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult restoreMetadata(StorageAddress group, String backup)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult restoreMetadata(StorageAddress group, String backup) throws IOException {
     return onGroup(group, uuid -> new Change.RestoreGroupMetadata(uuid, backup));
   }
 
   /// Runs a maintenance task that applies to a whole group.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult maintain(StorageAddress group, MaintenanceTask task)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult maintain(StorageAddress group, MaintenanceTask task) throws IOException {
     return onGroup(group, uuid -> new Change.Maintain(uuid, task));
   }
 
   /// Has dmeventd monitor a thin pool or a classic snapshot.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult monitor(StorageAddress address)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult monitor(StorageAddress address) throws IOException {
     var path = address.path();
     return ChangeRunner.runOne(
         context,
@@ -64,11 +56,10 @@ public record VolumeGroupService(ServiceContext context) {
 
   /// Creates a thin pool.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult createThinPool(StorageAddress group, ThinPoolSpec pool)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return onGroup(
         group,
         uuid ->
@@ -86,11 +77,9 @@ public record VolumeGroupService(ServiceContext context) {
 
   /// Rebuilds the metadata of an inactive thin pool, after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult repairThinPool(StorageAddress pool)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult repairThinPool(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
         context,
         pool.system(),
@@ -98,7 +87,7 @@ public record VolumeGroupService(ServiceContext context) {
   }
 
   private ChangeSetResult onGroup(StorageAddress group, Function<String, Change> ofUuid)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return ChangeRunner.runOne(
         context,
         group.system(),
@@ -106,8 +95,7 @@ public record VolumeGroupService(ServiceContext context) {
             ofUuid.apply(names.pool(group.path(), "volume group", pool -> !pool.isThin()).uuid()));
   }
 
-  private static String thinPool(VolumeNameResolver names, String name)
-      throws StorageSystemException {
+  private static String thinPool(VolumeNameResolver names, String name) throws StorageException {
     return names.pool(name, "thin pool", pool -> pool.isThin() && pool.parent() != null).uuid();
   }
 }

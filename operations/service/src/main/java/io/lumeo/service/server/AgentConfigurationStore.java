@@ -12,7 +12,6 @@ import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfigurationStore;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -68,8 +67,7 @@ record AgentConfigurationStore(AgentFacade managed, String actor) implements Con
   }
 
   @Override
-  public void checkWritable(List<ConfigSourceFile> sources)
-      throws StorageSystemException, IOException {
+  public void checkWritable(List<ConfigSourceFile> sources) throws IOException {
     managed.files().checkReplaceable(sources);
   }
 
@@ -115,10 +113,10 @@ record AgentConfigurationStore(AgentFacade managed, String actor) implements Con
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the server is stopping");
     } catch (ExecutionException e) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the configuration was written but not activated: " + e.getMessage());
     } catch (TimeoutException _) {
-      throw new StorageException.Failed(
+      throw new StorageException.Unavailable(
           "the configuration was written and will be activated when running operations"
               + " finish; check the version history");
     }

@@ -19,7 +19,6 @@ import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.policy.PolicyRunService;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,11 +60,11 @@ public record MonitoringService(AgentFacade managed) {
   /// Applies a remedy of an alert.
   ///
   /// @throws StorageException.Busy if the alert no longer offers this remedy
-  /// @throws StorageSystemException if the storage system cannot be reached or rejects the request
+  /// @throws StorageException if the storage system cannot be reached or rejects the request
   /// @throws IOException if the configuration or the state database cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public AppliedRemedy applyRemedy(ServerServiceContext context, Alert alert, String id)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var remedy =
         AlertFix.of(alert, commandOptions()).stream()
             .filter(any -> any.id().equals(id))
@@ -85,9 +84,9 @@ public record MonitoringService(AgentFacade managed) {
         managed.watch().checkAgain(alert);
       }
       return new AppliedRemedy(report, List.of());
-    } catch (StorageSystemException.InvalidArgument stale) {
+    } catch (StorageException.InvalidArgument stale) {
       // The caller gave no value, so the pool has changed since the server chose one.
-      throw new StorageSystemException.StalePlan(stale.getMessage() + "; reload the alert");
+      throw new StorageException.StalePlan(stale.getMessage() + "; reload the alert");
     }
   }
 

@@ -6,7 +6,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import java.util.List;
@@ -56,7 +55,8 @@ public record RegisteredStorageSystem(
 
   /// The system's driver.
   ///
-  /// @throws StorageException.Failed before the first poll, unless its inventory is cheap to read
+  /// @throws StorageException.Unavailable before the first poll, unless its inventory is cheap to
+  ///   read
   ManagedHost setup() throws StorageException {
     return ready().orElseThrow(this::notPolled);
   }
@@ -81,7 +81,7 @@ public record RegisteredStorageSystem(
         requestPoll.run();
       }
       return Optional.of(current);
-    } catch (StorageSystemException _) {
+    } catch (StorageException _) {
       if (lastPoll.orElse(null) instanceof PollResult.Success) {
         requestPoll.run(); // which reports the failure
       }
@@ -110,7 +110,7 @@ public record RegisteredStorageSystem(
   }
 
   StorageException notPolled() {
-    return new StorageException.Failed(
+    return new StorageException.Unavailable(
         "system %s has not been polled yet; try again in a moment".formatted(name()));
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.service.server;
 
 import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.change.ChangeRequest;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.AttachmentAwareStorageSystem;
 import io.lumeo.service.ProgressActivity;
@@ -13,7 +14,6 @@ import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
@@ -49,28 +49,26 @@ public final class RemoteDriverService {
 
   /// The driver-specific properties of a pool or volume.
   ///
-  /// @throws StorageSystemException if it cannot be read
+  /// @throws StorageException if it cannot be read
   /// @throws IOException if the system is not the served pool
-  public DriverDetails details(String name, String uuid)
-      throws StorageSystemException, IOException {
+  public DriverDetails details(String name, String uuid) throws IOException {
     return new DriverDetails(system(name).details(uuid));
   }
 
   /// The unmodified extents of a snapshot.
   ///
-  /// @throws StorageSystemException if it cannot be read
+  /// @throws StorageException if it cannot be read
   /// @throws IOException if the system is not the served pool
-  public UnmodifiedExtents unmodified(String name, String uuid)
-      throws StorageSystemException, IOException {
+  public UnmodifiedExtents unmodified(String name, String uuid) throws IOException {
     return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
   }
 
   /// The first mappings in a range of a volume.
   ///
-  /// @throws StorageSystemException if the volume cannot be accessed
+  /// @throws StorageException if the volume cannot be accessed
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.MappingPage mappings(String name, String uuid, VolumeRange range)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var page = new VolumeRange(range.offset(), Math.min(range.lengthBytes(), MAPPING_PAGE_BYTES));
     var mappings = new ArrayList<MappedRange>();
     system(name).mappings(uuid, page, mappings::add);
@@ -79,11 +77,10 @@ public final class RemoteDriverService {
 
   /// The checksums of a volume's data on the disk. The reading counts as a scrub of the pool.
   ///
-  /// @throws StorageSystemException if the volume cannot be accessed
+  /// @throws StorageException if the volume cannot be accessed
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.ChecksumList checksums(
-      String name, String uuid, RemoteDriverMessages.ChecksumRequest request)
-      throws StorageSystemException, IOException {
+      String name, String uuid, RemoteDriverMessages.ChecksumRequest request) throws IOException {
     return new RemoteDriverMessages.ChecksumList(
         scrubMeter(name)
             .meter(system(name))
@@ -92,28 +89,28 @@ public final class RemoteDriverService {
 
   /// Rewrites damaged sectors of a volume.
   ///
-  /// @throws StorageSystemException if the volume cannot be accessed
+  /// @throws StorageException if the volume cannot be accessed
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.DataRepairResult repair(String name, String uuid, DataRepair repair)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return new RemoteDriverMessages.DataRepairResult(system(name).repair(uuid, repair));
   }
 
   /// The interrupted plans.
   ///
-  /// @throws StorageSystemException if the journal cannot be read
+  /// @throws StorageException if the journal cannot be read
   /// @throws IOException if the system is not the served pool
-  public UnfinishedPlans unfinished(String name) throws StorageSystemException, IOException {
+  public UnfinishedPlans unfinished(String name) throws IOException {
     return new UnfinishedPlans(system(name).unfinishedPlans());
   }
 
   /// Returns one page of a system's inventory. A page has all pools, and the next volumes by name.
   ///
   /// @param isPolled whether the agent's last poll may answer
-  /// @throws StorageSystemException if the pool cannot be read
+  /// @throws StorageException if the pool cannot be read
   /// @throws IOException if the system is not the served pool
   public InventoryPage inventory(String name, String after, int limit, boolean isPolled)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var all = isPolled ? lastInventory(name) : system(name).inventory();
 
     var page =
@@ -127,9 +124,9 @@ public final class RemoteDriverService {
 
   /// Plans a change and caches the plan.
   ///
-  /// @throws StorageSystemException if the change is rejected
+  /// @throws StorageException if the change is rejected
   /// @throws IOException if the system is not the served pool
-  public Plan plan(String name, Change change) throws StorageSystemException, IOException {
+  public Plan plan(String name, Change change) throws IOException {
     var plan = system(name).planFromCachedState(change);
     synchronized (plans) {
       plans.put(plan.id(), plan);
@@ -142,11 +139,11 @@ public final class RemoteDriverService {
 
   /// Applies a cached plan. The client has already enforced the owner's rules.
   ///
-  /// @throws StorageSystemException if the plan is unknown or stale, or fails
+  /// @throws StorageException if the plan is unknown or stale, or fails
   /// @throws IOException if the audit log cannot be written
   public PlanOutcome apply(
       ServerServiceContext context, String name, String id, Optional<String> verb)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var plan = cachedPlan(id);
     var planned =
         new ForwardingStorageSystem(system(name)) {
@@ -172,10 +169,10 @@ public final class RemoteDriverService {
 
   /// Completes or rolls back an interrupted plan. Succeeds if it has ended already.
   ///
-  /// @throws StorageSystemException if a step fails
+  /// @throws StorageException if a step fails
   /// @throws IOException if the audit log cannot be written
   public PlanOutcome recover(ServerServiceContext context, String name, String id, boolean finish)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var system = system(name);
 
     var unfinished =
@@ -194,21 +191,21 @@ public final class RemoteDriverService {
   }
 
   /// Its subject differs from that of this server's own scrubs, which may run at the same time.
-  private JobIoMeter scrubMeter(String name) throws StorageSystemException, IOException {
+  private JobIoMeter scrubMeter(String name) throws IOException {
     var pool = lastInventory(name).pools().getFirst();
     return JobIoMeter.shared(pool.uuid(), "scrub", pool.name() + " (command)");
   }
 
-  private Inventory lastInventory(String name) throws StorageSystemException, IOException {
+  private Inventory lastInventory(String name) throws IOException {
     var polled = systems.served(name).cachedInventory();
     return polled.isPresent() ? polled.get() : system(name).inventory();
   }
 
-  private Plan cachedPlan(String id) throws StorageSystemException {
+  private Plan cachedPlan(String id) throws StorageException {
     synchronized (plans) {
       var plan = plans.get(id);
       if (plan == null) {
-        throw new StorageSystemException.StalePlan(
+        throw new StorageException.StalePlan(
             "plan %s has expired or predates a server restart; plan again"
                 .formatted(HumanFormat.sanitize(id)));
       }

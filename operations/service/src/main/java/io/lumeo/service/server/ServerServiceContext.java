@@ -21,7 +21,6 @@ import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.SystemObserver;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -91,14 +90,12 @@ public record ServerServiceContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query)
-      throws StorageSystemException, IOException {
+  public <T> T read(String system, SystemQuery<T> query) throws IOException {
     return observer().locate(system).read(requester, query);
   }
 
   @Override
-  public VolumeNameResolver readConfigured(String system)
-      throws StorageSystemException, IOException {
+  public VolumeNameResolver readConfigured(String system) throws IOException {
     var members = managed().members(system.isEmpty() ? host : Optional.of(system));
     if (members.size() != 1) {
       throw new StorageException.InvalidArgument("specify the 'system' that contains the volumes");
@@ -147,7 +144,7 @@ public record ServerServiceContext(
 
   @Override
   public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return query.run(Optional.of(managed().state().database()));
   }
 

@@ -16,7 +16,6 @@ import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.iostat.IoStatReport;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -140,7 +139,7 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
 
     @Override
     public <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
-        throws StorageSystemException, IOException {
+        throws IOException {
       return query.run(reader(), names(inventory()));
     }
 

@@ -3,6 +3,7 @@ package io.lumeo.service.snapshot;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
@@ -10,7 +11,6 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -32,10 +32,9 @@ public record ResolvedSnapshot(
   /// Opens the system of an address, and finds the snapshot or volume in it. Refuses an incomplete
   /// copy, and warns of a diverged one.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref)
-      throws StorageSystemException, IOException {
+  public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref) throws IOException {
     var system = context.open(ref.system());
     var names = system.resolverFactory().apply(system.host().system().inventory());
     var found = IncompleteCopyValidator.check(ref.resolve(names));

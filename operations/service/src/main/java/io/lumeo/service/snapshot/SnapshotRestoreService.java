@@ -13,7 +13,6 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.StorageAddress;
@@ -29,11 +28,10 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotRestoreService(ServiceContext context) {
   /// Restores a snapshot to a new volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotOperationResults toNewVolume(StorageAddress address, String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(
@@ -47,12 +45,12 @@ public record SnapshotRestoreService(ServiceContext context) {
   ///
   /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
   /// @param keepsPrivileges whether to keep setuid bits, file capabilities and device nodes
-  /// @throws StorageSystemException if the snapshot cannot be mounted or the directory is unusable
+  /// @throws StorageException if the snapshot cannot be mounted or the directory is unusable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public SnapshotOperationResults files(
       StorageAddress address, List<String> files, @Nullable String to, boolean keepsPrivileges)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(
@@ -62,23 +60,21 @@ public record SnapshotRestoreService(ServiceContext context) {
 
   /// Copies one regular file of a snapshot into an existing file on this machine. Requires root.
   ///
-  /// @throws StorageSystemException if the snapshot or file does not exist
+  /// @throws StorageException if the snapshot or file does not exist
   /// @throws IOException if the snapshot cannot be mounted
-  public void download(StorageAddress address, String path, Path file)
-      throws StorageSystemException, IOException {
+  public void download(StorageAddress address, String path, Path file) throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration());
         var progress = context.progress(ProgressActivity.STEPS)) {
       if (found.host().throughHelper()) {
-        throw new StorageSystemException.Denied(
-            "the root helper does not give access to volume content");
+        throw new StorageException.Denied("the root helper does not give access to volume content");
       }
       var inspection =
           found
               .operations(context, workspace)
               .download(found.host(), found.snapshot(), path, file, progress);
       if (inspection.copied().isEmpty()) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "cannot download %s from %s: %s"
                 .formatted(
                     HumanFormat.sanitize(path),
@@ -86,7 +82,7 @@ public record SnapshotRestoreService(ServiceContext context) {
                     inspection.checks().getLast().detail()),
             RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
       }
-    } catch (StorageSystemException.Denied | StorageSystemException.CommandFailed failure) {
+    } catch (StorageException.Denied | StorageException.CommandFailed failure) {
       throw new StorageException.Unsupported(
           "this server cannot mount %s because mounting requires root: %s"
               .formatted(found.name(), failure.getMessage()),
@@ -100,9 +96,9 @@ public record SnapshotRestoreService(ServiceContext context) {
       List<String> files,
       @Nullable String to,
       boolean keepsPrivileges)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     if (found.host().throughHelper()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "the root helper does not give access to volume content; run as root or add --sudo");
     }
     var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
@@ -142,7 +138,7 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// snapshot.
   private static List<String> resolve(
       ResolvedSnapshot found, List<String> files, ProgressMonitor progress)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var mountPoints =
         found.names().anyOrigin(found.snapshot()).map(RestorePath::mountPoints).orElse(List.of());
     if (mountPoints.isEmpty()) {
@@ -168,10 +164,10 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// The default directory's name can be guessed, so another user may have put a link or a
   /// directory there, as in `/tmp`, to read the copies or to have root write them anywhere.
   private static void requireOwn(ResolvedSnapshot found, Path directory)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     var path = directory.toString();
     if (!run(found, "test", "-O", path, "-a", "!", "-L", path).succeeded()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "%s is a symbolic link or belongs to another user; specify a directory with --to"
               .formatted(directory));
     }
@@ -179,26 +175,26 @@ public record SnapshotRestoreService(ServiceContext context) {
 
   /// The caller's directory on this machine, the login's home on another.
   private static Path workingDirectory(ResolvedSnapshot found)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     return Path.of(require(found, "pwd").replaceFirst("\n$", ""));
   }
 
   private static String require(ResolvedSnapshot found, String... arguments)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     var result = run(found, arguments);
     if (!result.succeeded()) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "%s; specify another directory with --to".formatted(result.errorLine()));
     }
     return result.stdout();
   }
 
   private static CommandResult run(ResolvedSnapshot found, String... arguments)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     try {
       return found.host().commands().run(HostCommand.of(List.of(arguments)));
     } catch (HostCommandException e) {
-      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()));
+      throw new StorageException.CommandFailed(String.valueOf(e.getMessage()));
     }
   }
 

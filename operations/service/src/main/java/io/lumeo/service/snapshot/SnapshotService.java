@@ -2,6 +2,7 @@ package io.lumeo.service.snapshot;
 
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotVerificationRun;
+import io.lumeo.block.StorageException;
 import io.lumeo.policies.SnapshotCowSize;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.service.ChangeSetResult;
@@ -11,7 +12,6 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.naming.StorageAddress;
@@ -31,11 +31,9 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotService(ServiceContext context) {
   /// Creates one snapshot, or several atomically.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult create(String system, List<SnapshotSpec> wanted)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult create(String system, List<SnapshotSpec> wanted) throws IOException {
     return ChangeRunner.run(
         context,
         system,
@@ -68,20 +66,19 @@ public record SnapshotService(ServiceContext context) {
 
   /// Rolls a volume back, after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult rollBack(RollbackSpec wanted) throws StorageSystemException, IOException {
+  public ChangeSetResult rollBack(RollbackSpec wanted) throws IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
   }
 
   /// Calls [#rollBack] with the conventions of a restore: a time may select the snapshot without a
   /// prompt, and a refusal or failure is a result.
   ///
-  /// @throws StorageSystemException if the snapshot or its volume does not exist
+  /// @throws StorageException if the snapshot or its volume does not exist
   /// @throws IOException if the caller declines or the audit log cannot be written
   public SnapshotOperationResults rollBackAsRestore(StorageAddress address, boolean keepSnapshot)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     var volume = found.names().origin(found.snapshot());
     var exact = new StorageAddress(address.system(), found.snapshot().uuid());
@@ -96,18 +93,16 @@ public record SnapshotService(ServiceContext context) {
               .outcome()
               .<JobActionResult>map(JobActionResult.Done::new)
               .orElseGet(() -> new JobActionResult.DryRun(result.plan())));
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       return found.report(JobActionResult.of(failure));
     }
   }
 
   /// Extends the store of a classic snapshot.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult extendStore(StorageAddress address, SizeChange size)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult extendStore(StorageAddress address, SizeChange size) throws IOException {
     return ChangeRunner.runOne(
         context,
         address.system(),
@@ -122,10 +117,10 @@ public record SnapshotService(ServiceContext context) {
   /// The ranges in which a snapshot differs from an older one.
   ///
   /// @param since a snapshot of the same system; null for all ranges that hold data
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public List<ChangedExtent> changes(StorageAddress address, @Nullable String since)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return context.read(
         address.system(),
         (system, names) ->
@@ -136,11 +131,10 @@ public record SnapshotService(ServiceContext context) {
 
   /// At most `limit` of these ranges, from a byte offset on.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public List<ChangedExtent> changes(
-      StorageAddress address, @Nullable String since, long offset, int limit)
-      throws StorageSystemException, IOException {
+      StorageAddress address, @Nullable String since, long offset, int limit) throws IOException {
     return context.read(
         address.system(),
         (system, names) ->
@@ -154,11 +148,9 @@ public record SnapshotService(ServiceContext context) {
 
   /// Protects a snapshot from deletion until the holder releases it.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotOperationResults hold(StorageAddress address, String holder)
-      throws StorageSystemException, IOException {
+  public SnapshotOperationResults hold(StorageAddress address, String holder) throws IOException {
     return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
   }
 
@@ -166,11 +158,10 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @param isImplied whether the holder is only a default; it is then an error if only others hold
   ///   the snapshot
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotOperationResults release(StorageAddress address, String holder, boolean isImplied)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (isImplied) {
       requireHolder(found, holder);
@@ -182,12 +173,12 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @param sentinels files that it must contain
   /// @param manifest a file in it with SHA-256 checksums
-  /// @throws StorageSystemException if the snapshot does not exist
+  /// @throws StorageException if the snapshot does not exist
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public SnapshotOperationResults verify(
       StorageAddress address, List<String> sentinels, Optional<Path> manifest)
-      throws StorageSystemException, IOException, InterruptedException {
+      throws IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (context.dryRun()) {
       return found.report(found.dryRun("verify it without making permanent changes"));
@@ -208,8 +199,7 @@ public record SnapshotService(ServiceContext context) {
     }
   }
 
-  private ChangeSet rollback(VolumeNameResolver names, RollbackSpec wanted)
-      throws StorageSystemException, IOException {
+  private ChangeSet rollback(VolumeNameResolver names, RollbackSpec wanted) throws IOException {
     var ref = VolumeLookup.snapshot(wanted.snapshot());
     var snapshot =
         wanted.volume() == null
@@ -238,8 +228,7 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// A UUID also finds a snapshot in the trash, which may be the base of a copy.
-  private static String uuid(VolumeNameResolver names, String snapshot)
-      throws StorageSystemException {
+  private static String uuid(VolumeNameResolver names, String snapshot) throws StorageException {
     return names.inventory().volume(snapshot).isPresent()
         ? snapshot
         : names.snapshot(snapshot).uuid();
@@ -260,11 +249,10 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Another user's hold must be named explicitly.
-  private static void requireHolder(ResolvedSnapshot found, String user)
-      throws StorageSystemException {
+  private static void requireHolder(ResolvedSnapshot found, String user) throws StorageException {
     var holders = SnapshotTags.read(found.snapshot(), false, false).holds();
     if (!holders.isEmpty() && !holders.contains(user)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "%s is held by %s, not by you; specify the holder with --by"
               .formatted(found.name(), String.join(", ", holders)));
     }

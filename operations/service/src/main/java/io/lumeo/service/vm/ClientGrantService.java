@@ -11,7 +11,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.cluster.RemoteAccessPoint;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -62,22 +61,20 @@ public record ClientGrantService(ServiceContext context) {
   /// Grants a volume and returns any new credentials. Without a certificate, a client that already
   /// has a grant keeps its credentials.
   ///
-  /// @throws StorageSystemException if the volume cannot be granted with this certificate
+  /// @throws StorageException if the volume cannot be granted with this certificate
   /// @throws IOException if the request is invalid, or the CA or the audit log is inaccessible
-  public ClientGrantResult grant(StorageAddress address, ClientGrantSpec spec)
-      throws StorageSystemException, IOException {
+  public ClientGrantResult grant(StorageAddress address, ClientGrantSpec spec) throws IOException {
     return apply(address, spec, null);
   }
 
   /// Grants a volume to the holder of a credentials directory, which is created if necessary.
   ///
   /// @param directory null for a client that already has a grant
-  /// @throws StorageSystemException if the volume cannot be granted with these credentials
+  /// @throws StorageException if the volume cannot be granted with these credentials
   /// @throws IOException if the request is invalid, or the directory, the CA or the audit log is
   ///   inaccessible
   public ClientGrantResult grant(
-      StorageAddress address, ClientGrantSpec spec, @Nullable Path directory)
-      throws StorageSystemException, IOException {
+      StorageAddress address, ClientGrantSpec spec, @Nullable Path directory) throws IOException {
     if (directory != null) {
       return apply(
           address,
@@ -102,19 +99,18 @@ public record ClientGrantService(ServiceContext context) {
   /// Returns the settings with which a client opens a volume.
   ///
   /// @param directory the client's credentials directory; null for libvirt's
-  /// @throws StorageSystemException if the client has no grant, or no server listens on TCP
+  /// @throws StorageException if the client has no grant, or no server listens on TCP
   /// @throws IOException if the configuration or the CA is unreadable
   public RemoteVolumeExport export(StorageAddress address, String client, @Nullable Path directory)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var point = RemoteAccessPoint.of(context.open(address.system()).host());
     var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
     return export(point, volume, requireGrant(volume, client), directory)
-        .orElseThrow(() -> new StorageSystemException.Unreachable(notListening(point)));
+        .orElseThrow(() -> new StorageException.Unavailable(notListening(point)));
   }
 
   private ClientGrantResult apply(
-      StorageAddress address, ClientGrantSpec spec, @Nullable Path directory)
-      throws StorageSystemException, IOException {
+      StorageAddress address, ClientGrantSpec spec, @Nullable Path directory) throws IOException {
     new VolumeAccessService.Grantee(VolumeGrant.GranteeKind.CLIENT, spec.client()).validate();
     var target = context.open(address.system());
     var point = RemoteAccessPoint.of(target.host());
@@ -156,9 +152,9 @@ public record ClientGrantService(ServiceContext context) {
   /// @param known the grants whose key may be reused
   private ClientKey keyByName(
       RemoteAccessPoint point, Volume volume, List<VolumeGrant> known, ClientGrantSpec spec)
-      throws StorageSystemException, IOException {
+      throws IOException {
     if (spec.renew()) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "cannot renew the certificate of client %s without its client-cert.pem; supply the current credentials"
               .formatted(spec.client()));
     }
@@ -167,7 +163,7 @@ public record ClientGrantService(ServiceContext context) {
     }
     var onVolume = named(List.of(volume), spec.client());
     if (onVolume.isEmpty() && known.stream().map(VolumeGrant::principal).distinct().count() > 1) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "client %s has several sets of credentials; supply the one to use"
               .formatted(spec.client()));
     }
@@ -179,10 +175,10 @@ public record ClientGrantService(ServiceContext context) {
       List<Volume> volumes,
       ClientGrantSpec spec,
       NbdClientCertificate certificate)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var known = grants(volumes).filter(it -> certificate.keyHash().equals(it.key())).findFirst();
     if (known.isPresent() && !known.get().name().equals(spec.client())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "these credentials belong to %s; use that name, or another directory"
               .formatted(known.get().grantee()));
     }
@@ -190,7 +186,7 @@ public record ClientGrantService(ServiceContext context) {
     if (isExternal
         ? !point.usesExternalCa()
         : !certificate.authorityUuid().equals(point.authorityUuid())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "these credentials are from another CA; use a separate directory for each pool or cluster, or install that CA on the server");
     }
 
@@ -206,15 +202,13 @@ public record ClientGrantService(ServiceContext context) {
         : ClientKey.of(certificate.renew(spec.client(), spec.lifetime(), issuer(point)));
   }
 
-  private ClientKey newKey(RemoteAccessPoint point, ClientGrantSpec spec)
-      throws StorageSystemException, IOException {
+  private ClientKey newKey(RemoteAccessPoint point, ClientGrantSpec spec) throws IOException {
     return ClientKey.of(NbdClientCertificate.create(spec.client(), spec.lifetime(), issuer(point)));
   }
 
-  private NbdClientCertificate.Issuer issuer(RemoteAccessPoint point)
-      throws StorageSystemException {
+  private NbdClientCertificate.Issuer issuer(RemoteAccessPoint point) throws StorageException {
     if (point.usesExternalCa()) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "cannot issue a certificate, because the server uses an external CA; supply a client-cert.pem from that CA");
     }
     return context.dryRun() ? NbdClientCertificate.temporaryIssuer() : point.issuer();
@@ -223,7 +217,7 @@ public record ClientGrantService(ServiceContext context) {
   /// A renewal extends every grant of the key, and adds none that was revoked meanwhile.
   private static ChangeSet changes(
       VolumeNameResolver names, Volume volume, VolumeGrant grant, boolean renew)
-      throws StorageSystemException {
+      throws StorageException {
     requireSameKey(volume, grant);
     if (!renew) {
       return ChangeSet.of(
@@ -255,30 +249,28 @@ public record ClientGrantService(ServiceContext context) {
   }
 
   /// Replacing the key would disconnect the machine that has it.
-  private static void requireSameKey(Volume volume, VolumeGrant grant)
-      throws StorageSystemException {
+  private static void requireSameKey(Volume volume, VolumeGrant grant) throws StorageException {
     if (named(List.of(volume), grant.name()).stream()
         .anyMatch(it -> !it.principal().equals(grant.principal()))) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "volume '%s' is granted to %s with other credentials; use those, choose another name, or revoke the grant first"
               .formatted(volume.name(), grant.grantee()));
     }
   }
 
-  private void requireUnexpired(VolumeGrant grant, Instant expires) throws StorageSystemException {
+  private void requireUnexpired(VolumeGrant grant, Instant expires) throws StorageException {
     if (expires.isBefore(context.now())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "the certificate of %s expired at %s; renew it, or correct the clock"
               .formatted(grant.grantee(), expires));
     }
   }
 
-  private static VolumeGrant requireGrant(Volume volume, String client)
-      throws StorageSystemException {
+  private static VolumeGrant requireGrant(Volume volume, String client) throws StorageException {
     return named(List.of(volume), client).stream()
         .findFirst()
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "volume '%s' is not granted to client %s; grant it first"
                     .formatted(volume.name(), HumanFormat.sanitize(client))));
   }

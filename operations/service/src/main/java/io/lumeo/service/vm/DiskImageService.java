@@ -22,10 +22,8 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.volume.StagingCopies;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
@@ -69,11 +67,11 @@ public record DiskImageService(LocalServiceContext context) {
   ///
   /// @param pool its path may be empty if the system has only one thin pool
   /// @param format null to take it from the file's extension, or for `.img` from its header
-  /// @throws StorageSystemException if the volume is rejected, or the transfer fails
+  /// @throws StorageException if the volume is rejected, or the transfer fails
   /// @throws IOException if the image is invalid or refers to other files
   public ChangeSetResult importImage(
       Path file, @Nullable ImageFormat format, StorageAddress pool, String name)
-      throws StorageSystemException, IOException {
+      throws IOException {
     try (var pinned = SourceImage.pin(file)) {
       var actualFormat = format == null ? SourceImage.detectFormat(pinned, file) : format;
       return importImage(SourceImage.of(pinned, file, actualFormat), file, pool, name);
@@ -81,8 +79,7 @@ public record DiskImageService(LocalServiceContext context) {
   }
 
   private ChangeSetResult importImage(
-      SourceImage image, Path file, StorageAddress pool, String name)
-      throws StorageSystemException, IOException {
+      SourceImage image, Path file, StorageAddress pool, String name) throws IOException {
     var handle = context.open(pool.system());
     SnapshotCopyRun.checkReadable(handle.host());
     var system = handle.host().system();
@@ -131,10 +128,10 @@ public record DiskImageService(LocalServiceContext context) {
   /// read. The file appears when it is complete.
   ///
   /// @param format null to take it from the file's extension
-  /// @throws StorageSystemException if the volume does not exist, or the transfer fails
+  /// @throws StorageException if the volume does not exist, or the transfer fails
   /// @throws IOException if the file exists or cannot be written
   public ExportedImage exportImage(StorageAddress address, Path path, @Nullable ImageFormat format)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var actualFormat = format == null ? ImageFormat.ofExtension(path) : format;
     var file = path.toAbsolutePath();
     requireAbsent(path);
@@ -199,7 +196,7 @@ public record DiskImageService(LocalServiceContext context) {
       try {
         pacer.onWritten(range.lengthBytes());
       } catch (IOException e) {
-        throw IoExceptionMapper.map("write the image", e);
+        throw StorageException.withContext("write the image", e);
       }
     };
   }
@@ -213,7 +210,7 @@ public record DiskImageService(LocalServiceContext context) {
 
   /// A LUKS1 image becomes an encrypted volume.
   private static SortedSet<String> encryptionTags(StorageSystem system, String copy)
-      throws StorageSystemException {
+      throws StorageException {
     try (var start =
         system.open(copy, List.of(new VolumeRange(0, BlockDevice.SECTOR_BYTES)), false)) {
       return LuksHeader.parse(start.read(0, BlockDevice.SECTOR_BYTES))
@@ -228,21 +225,21 @@ public record DiskImageService(LocalServiceContext context) {
   /// @param before tells it apart from the existing objects that the outcome also lists
   String createSnapshot(
       SnapshotCopier.ChangeApplier changes, StorageSystem system, Inventory before, String volume)
-      throws StorageSystemException {
+      throws StorageException {
     var name = "export-%08x".formatted(context.random().nextInt());
     var change = new Change.CreateSnapshot(volume, name, null, false, true, new TreeSet<>());
     return changes.applyOrThrow(system, change).volumes().stream()
         .filter(uuid -> before.volume(uuid).isEmpty() && before.pool(uuid).isEmpty())
         .findFirst()
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "the temporary snapshot %s was deleted; export again".formatted(name)));
   }
 
   /// Stops before the pool is full, because that would stall its other volumes.
   private void write(
       SourceImage image, SnapshotCopyTarget target, String copy, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var system = target.host().system();
     var space = new TargetSpaceChecker(system, target.pool());
     long[] checkedBytes = {0};
@@ -271,7 +268,7 @@ public record DiskImageService(LocalServiceContext context) {
       long sizeBytes,
       RangeChannelDevice.TransferListener listener,
       Function<String, List<String>> arguments)
-      throws StorageSystemException {
+      throws StorageException {
     var data = system.delta(snapshot, null).alignedToSectors(sizeBytes).written();
     try (var channel = system.open(snapshot, List.of(new VolumeRange(0, sizeBytes)), false)) {
       qemuImg(new RangeChannelDevice(channel, data, listener), arguments);
@@ -281,7 +278,7 @@ public record DiskImageService(LocalServiceContext context) {
 
   private static void report(
       ProgressMonitor progress, String activity, VolumeRange range, long totalBytes)
-      throws StorageSystemException {
+      throws StorageException {
     if (progress.isCancelled()) {
       throw interrupted();
     }
@@ -290,19 +287,19 @@ public record DiskImageService(LocalServiceContext context) {
 
   /// @param arguments gets the NBD URI of the device
   private void qemuImg(RangeChannelDevice device, Function<String, List<String>> arguments)
-      throws StorageSystemException {
+      throws StorageException {
     try (var server = TemporaryNbdServer.start(device)) {
       var command = new ArrayList<>(List.of("qemu-img"));
       command.addAll(arguments.apply(server.address()));
       var result = LocalCommandRunner.direct().run(HostCommand.of(command).withTimeout(TIMEOUT));
       device.rethrowFailure();
       if (!result.succeeded()) {
-        throw new StorageSystemException.CommandFailed(
+        throw new StorageException.CommandFailed(
             "qemu-img %s failed, so nothing was created: %s"
                 .formatted(command.get(1), result.errorLine()));
       }
     } catch (HostCommandException | IOException e) {
-      throw new StorageSystemException.CommandFailed(
+      throw new StorageException.CommandFailed(
           "cannot run qemu-img: %s; check that it is installed (Debian: qemu-utils)"
               .formatted(e.getMessage()),
           e);
@@ -312,8 +309,7 @@ public record DiskImageService(LocalServiceContext context) {
     }
   }
 
-  private static StorageSystemException interrupted() {
-    return new StorageSystemException.Cancelled(
-        "the transfer was interrupted, so nothing was created");
+  private static StorageException interrupted() {
+    return new StorageException.Cancelled("the transfer was interrupted, so nothing was created");
   }
 }

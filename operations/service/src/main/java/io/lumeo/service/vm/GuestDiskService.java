@@ -2,6 +2,7 @@ package io.lumeo.service.vm;
 
 import io.lumeo.agent.libvirt.DomainDisk;
 import io.lumeo.agent.libvirt.LibvirtDomain;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.RetryWindow;
@@ -15,7 +16,6 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -39,12 +39,12 @@ public record GuestDiskService(LocalServiceContext context) {
   ///
   /// @param size null to only give the domain the volume's current size
   /// @param uri the libvirt connection; a disk on a Unix socket needs a domain on this machine
-  /// @throws StorageSystemException.PartiallyApplied if only the volume has grown
-  /// @throws StorageSystemException if the domain has no such disk, or the change is rejected
+  /// @throws StorageException.PartiallyApplied if only the volume has grown
+  /// @throws StorageException if the domain has no such disk, or the change is rejected
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult grow(
       StorageAddress address, @Nullable SizeChange size, String uri, String domainName)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var domain =
         new LibvirtDomain(context.environment().connections().local(false), uri, domainName);
     var disk = context.read(address.system(), (_, names) -> findDisk(domain, names, address));
@@ -60,8 +60,8 @@ public record GuestDiskService(LocalServiceContext context) {
     var bytes = HumanFormat.flooredBytes(volume.sizeBytes());
     try {
       resize(context.open(address.system()).host().system(), domain, disk, volume);
-    } catch (StorageSystemException | IOException e) {
-      throw new StorageSystemException.PartiallyApplied(
+    } catch (IOException e) {
+      throw new StorageException.PartiallyApplied(
           "volume '%s' has %s, but domain %s does not know yet: %s; repeat the command without a size"
               .formatted(volume.name(), bytes, domainName, e.getMessage()),
           e);
@@ -74,20 +74,20 @@ public record GuestDiskService(LocalServiceContext context) {
 
   private static DomainDisk findDisk(
       LibvirtDomain domain, VolumeNameResolver names, StorageAddress address)
-      throws StorageSystemException {
+      throws StorageException {
     var volume = names.volume(address.path());
     var disks =
         domain.disks().stream()
             .filter(disk -> disk.isOn(names.inventory(), volume) && disk.format().equals("raw"))
             .toList();
     if (disks.size() != 1) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "domain %s has %d writable raw disks on volume '%s'; it needs one, with the source of the volume's export"
               .formatted(domain.name(), disks.size(), volume.name()));
     }
     var disk = disks.getFirst();
     if (disk.protocol().equals("nbd") && !disk.source().startsWith(NbdExportName.RECONNECT)) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "disk %s of domain %s cannot grow while it runs; define it with the name '%s%s'"
               .formatted(disk.target(), domain.name(), NbdExportName.RECONNECT, volume.name()));
     }
@@ -96,7 +96,7 @@ public record GuestDiskService(LocalServiceContext context) {
 
   private static void resize(
       StorageSystem system, LibvirtDomain domain, DomainDisk disk, Volume volume)
-      throws StorageSystemException {
+      throws StorageException {
     var state = domain.state();
     if (state == LibvirtDomain.State.SHUT_OFF) {
       return; // it reads the size when it starts
@@ -121,7 +121,7 @@ public record GuestDiskService(LocalServiceContext context) {
   /// A guest without an entry has no connection either, since an upgrade from 0.2.0.
   private static void reconnectAndResize(
       StorageSystem system, LibvirtDomain domain, DomainDisk disk, Volume volume)
-      throws StorageSystemException {
+      throws StorageException {
     var guest = HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.GUEST);
     if (guest.isEmpty()) {
       awaitResize(domain, disk, volume);
@@ -136,13 +136,13 @@ public record GuestDiskService(LocalServiceContext context) {
   }
 
   private static void awaitResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
-      throws StorageSystemException {
+      throws StorageException {
     var retries = new RetryWindow(RECONNECT_TIMEOUT, Duration.ofMillis(100));
     while (true) {
       try {
         blockResize(domain, disk, volume);
         return;
-      } catch (StorageSystemException.CommandFailed failure) {
+      } catch (StorageException.CommandFailed failure) {
         if (!retries.awaitNextAttempt()) {
           throw failure;
         }
@@ -156,7 +156,7 @@ public record GuestDiskService(LocalServiceContext context) {
   }
 
   private static void blockResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
-      throws StorageSystemException {
+      throws StorageException {
     int headerBytes = disk.encrypted() ? VolumeTags.luksHeaderBytesIn(volume.tags()).orElse(0) : 0;
     domain.virsh(
         "blockresize", "--path", disk.target(), "--size", (volume.sizeBytes() - headerBytes) + "B");

@@ -5,7 +5,6 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.io.IOException;
@@ -23,14 +22,14 @@ public final class RangeChannelDevice implements BlockDevice {
   private final VolumeRangeChannel channel;
   private final List<VolumeRange> data;
   private final TransferListener listener;
-  private @Nullable StorageSystemException failure;
+  private @Nullable StorageException failure;
 
   /// Is told of each read and write before it starts.
   public interface TransferListener {
     /// Admits a transfer.
     ///
-    /// @throws StorageSystemException to fail it
-    void onTransfer(VolumeRange range) throws StorageSystemException;
+    /// @throws StorageException to fail it
+    void onTransfer(VolumeRange range) throws StorageException;
   }
 
   /// @param data the ranges that are not holes, in ascending order
@@ -43,8 +42,8 @@ public final class RangeChannelDevice implements BlockDevice {
 
   /// Throws the first error, of which the client learns only a number.
   ///
-  /// @throws StorageSystemException if a read or write has failed
-  public synchronized void rethrowFailure() throws StorageSystemException {
+  /// @throws StorageException if a read or write has failed
+  public synchronized void rethrowFailure() throws StorageException {
     if (failure != null) {
       throw failure;
     }
@@ -105,7 +104,7 @@ public final class RangeChannelDevice implements BlockDevice {
   public void close() {}
 
   private interface PieceTransfer {
-    void run(long offset, MemorySegment piece) throws StorageSystemException;
+    void run(long offset, MemorySegment piece) throws StorageException;
   }
 
   private synchronized void transfer(long offset, MemorySegment bytes, PieceTransfer transfer)
@@ -117,7 +116,7 @@ public final class RangeChannelDevice implements BlockDevice {
         listener.onTransfer(new VolumeRange(offset + done, length));
         transfer.run(offset + done, bytes.asSlice(done, length));
       }
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       failure = e;
       // The caller reports the failure; the NBD server would also log an I/O error.
       throw new StorageException.InvalidArgument(e.getMessage());

@@ -10,7 +10,6 @@ import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.cluster.RemoteAccessPoint;
 import io.lumeo.service.pool.LibvirtHostService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -58,9 +57,9 @@ public record VolumeAccessService(ServiceContext context) {
 
   /// Lists the grants of a volume.
   ///
-  /// @throws StorageSystemException if the volume does not exist
+  /// @throws StorageException if the volume does not exist
   /// @throws IOException if the configuration or the CA is unreadable
-  public VolumeGrantList list(StorageAddress address) throws StorageSystemException, IOException {
+  public VolumeGrantList list(StorageAddress address) throws IOException {
     var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
     var point = RemoteAccessPoint.find(context.open(address.system()).host());
     return new VolumeGrantList(
@@ -71,10 +70,9 @@ public record VolumeAccessService(ServiceContext context) {
 
   /// Lets a user or group read and write a volume. Warns if this machine would not let them.
   ///
-  /// @throws StorageSystemException if the volume does not exist or is not served over NBD
+  /// @throws StorageException if the volume does not exist or is not served over NBD
   /// @throws IOException if the name is invalid, or the audit log cannot be written
-  public ChangeSetResult grant(StorageAddress address, Grantee grantee)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult grant(StorageAddress address, Grantee grantee) throws IOException {
     grantee.validate();
     return ChangeRunner.run(
         context,
@@ -95,10 +93,10 @@ public record VolumeAccessService(ServiceContext context) {
   /// Removes a grant, which ends the connections and remote attachments that use it.
   ///
   /// @param allVolumes whether to remove the grantee's other grants in the system too
-  /// @throws StorageSystemException if the volume or the grant does not exist
+  /// @throws StorageException if the volume or the grant does not exist
   /// @throws IOException if the audit log cannot be written
   public ChangeSetResult revoke(StorageAddress address, Grantee grantee, boolean allVolumes)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return ChangeRunner.run(
         context,
         address.system(),
@@ -111,7 +109,7 @@ public record VolumeAccessService(ServiceContext context) {
           var revoked =
               granted.stream().filter(it -> allVolumes || it.uuid().equals(volume.uuid())).toList();
           if (revoked.isEmpty()) {
-            throw new StorageSystemException.NotFound(
+            throw new StorageException.NotFound(
                 "volume '%s' is not granted to %s; its details list the grants"
                     .formatted(volume.name(), grantee));
           }
@@ -150,11 +148,10 @@ public record VolumeAccessService(ServiceContext context) {
   }
 
   /// A pool that is not being served has no address yet.
-  private void checkAddress(Volume volume, Grantee grantee)
-      throws StorageSystemException, IOException {
+  private void checkAddress(Volume volume, Grantee grantee) throws IOException {
     var address = volume.attributes().address();
     if (volume.path() != null || (address != null && !address.startsWith("nbd"))) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           ("volume '%s' is not served over NBD, so it needs no grant; libvirt gives QEMU access to"
                   + " block devices and RBD images itself")
               .formatted(volume.name()));

@@ -2,6 +2,7 @@ package io.lumeo.service.volume;
 
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.LuksHeader;
@@ -14,7 +15,6 @@ import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -32,7 +32,7 @@ import java.util.TreeSet;
 /// Creates a volume that its clients encrypt. From its first moment, it starts with a LUKS header,
 /// or with a [placeholder][LuksHeader#placeholder] if the key comes later.
 record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec wanted) {
-  ChangeSetResult create() throws StorageSystemException, IOException {
+  ChangeSetResult create() throws IOException {
     validate();
     var handle = context.open(wanted.pool().system());
     var tags = new TreeSet<>(wanted.tags());
@@ -96,19 +96,19 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
     }
   }
 
-  private void validate() throws StorageSystemException {
+  private void validate() throws StorageException {
     VolumeAccessSettings.requireNoneIn(wanted.tags());
     if (wanted.keyFile() != null && !(context instanceof LocalServiceContext)) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "the server must not see the key of '%s'; set 'encrypted' instead of 'keyFile', and give the key at the first mount"
               .formatted(wanted.name()));
     }
     if (wanted.externalOrigin() != null) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "an encrypted volume cannot have an external origin; copy the image into the attached volume");
     }
     if (wanted.sizeBytes() <= LuksHeader.DEFAULT_BYTES) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "an encrypted volume must be larger than its %s header"
               .formatted(HumanFormat.bytes(LuksHeader.DEFAULT_BYTES)));
     }

@@ -1,5 +1,6 @@
 package io.lumeo.service.volume;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
@@ -8,7 +9,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -22,28 +22,26 @@ public record HolderService(ServiceContext context) {
   ///
   /// @param client as for [VolumeHolder#matches]; null for the only holder, or the writer among
   ///   guests
-  /// @throws StorageSystemException unless exactly one holder matches
+  /// @throws StorageException unless exactly one holder matches
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult detach(VolumeLookup ref, @Nullable String client)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult detach(VolumeLookup ref, @Nullable String client) throws IOException {
     return update(ref, Change.HolderAction.DETACH, client);
   }
 
   /// Removes one blocklist entry.
   ///
   /// @param client as for [#detach]
-  /// @throws StorageSystemException unless exactly one blocked guest matches
+  /// @throws StorageException unless exactly one blocked guest matches
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult unblock(VolumeLookup ref, @Nullable String client)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult unblock(VolumeLookup ref, @Nullable String client) throws IOException {
     return update(ref, Change.HolderAction.UNBLOCK, client);
   }
 
   /// Reserves a volume for attachments through one gateway, until that node is detached.
   ///
-  /// @throws StorageSystemException.Busy if it has another writer
+  /// @throws StorageException.Busy if it has another writer
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public void publish(VolumeLookup ref, String node) throws StorageSystemException, IOException {
+  public void publish(VolumeLookup ref, String node) throws IOException {
     ChangeRunner.run(
         context,
         ref.address().system(),
@@ -54,8 +52,7 @@ public record HolderService(ServiceContext context) {
   }
 
   private ChangeSetResult update(
-      VolumeLookup ref, Change.HolderAction action, @Nullable String client)
-      throws StorageSystemException, IOException {
+      VolumeLookup ref, Change.HolderAction action, @Nullable String client) throws IOException {
     return ChangeRunner.run(
         context,
         ref.address().system(),
@@ -85,7 +82,7 @@ public record HolderService(ServiceContext context) {
   }
 
   private static List<VolumeHolder> select(Volume volume, boolean blocked, @Nullable String client)
-      throws StorageSystemException {
+      throws StorageException {
     var found =
         volume.holders().stream()
             .filter(it ->
@@ -99,7 +96,7 @@ public record HolderService(ServiceContext context) {
       return writers;
     }
     if (found.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "'%s' has no %s%s; its details list the holders"
               .formatted(
                   volume.name(),
@@ -108,7 +105,7 @@ public record HolderService(ServiceContext context) {
     }
     var names = found.stream().map(VolumeHolder::name).distinct().toList();
     if (names.size() > 1) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "'%s' has the holders %s; select one with --client"
               .formatted(volume.name(), String.join(", ", names)));
     }

@@ -1,9 +1,9 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,7 @@ public record IoLimitEdit(@Nullable Long maxIops, @Nullable Long maxBytesPerSeco
   ///
   /// @param subject the volume or pool with these capabilities, for the error message
   IoLimits applyTo(IoLimits current, Set<StorageCapability> capabilities, String subject)
-      throws StorageSystemException {
+      throws StorageException {
     var limits =
         new IoLimits(
             checked(maxIops, current.maxIops(), MIN_IOPS, "IOPS limit", Long.toString(MIN_IOPS)),
@@ -40,7 +40,7 @@ public record IoLimitEdit(@Nullable Long maxIops, @Nullable Long maxBytesPerSeco
                 "bandwidth limit",
                 HumanFormat.flooredBytes(MIN_BYTES_PER_SECOND)));
     if (limits.isLimited() && !capabilities.contains(StorageCapability.IO_LIMITS)) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           ("cannot limit the I/O of %s: only writable volumes that Lumeo serves over NBD have limits;"
                   + " limit the client instead, with libvirt's iotune or a cgroup's io.max")
               .formatted(subject));
@@ -50,9 +50,9 @@ public record IoLimitEdit(@Nullable Long maxIops, @Nullable Long maxBytesPerSeco
 
   private static long checked(
       @Nullable Long wanted, long current, long minimum, String what, String shownMinimum)
-      throws StorageSystemException {
+      throws StorageException {
     if (wanted != null && wanted != 0 && (wanted < minimum || wanted > MAX_RATE)) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "the %s %d is out of range; specify at least %s, or 0 for no limit"
               .formatted(what, wanted, shownMinimum));
     }

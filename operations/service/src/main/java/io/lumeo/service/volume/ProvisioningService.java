@@ -1,6 +1,7 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
@@ -11,7 +12,6 @@ import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeAccessSettings;
@@ -55,9 +55,9 @@ public record ProvisioningService(ServiceContext context) {
 
   /// The volumes and snapshots outside the trash.
   ///
-  /// @throws StorageSystemException if the system cannot be read
+  /// @throws StorageException if the system cannot be read
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<Volume> list() throws StorageSystemException, IOException {
+  public List<Volume> list() throws IOException {
     return names().inventory().volumes().stream()
         .filter(volume -> !VolumeNameResolver.isTrashed(volume))
         .toList();
@@ -65,25 +65,25 @@ public record ProvisioningService(ServiceContext context) {
 
   /// Looks up a volume or snapshot by its UUID.
   ///
-  /// @throws StorageSystemException if the system cannot be read
+  /// @throws StorageException if the system cannot be read
   /// @throws IOException if the configuration is unreadable or invalid
-  public Optional<Volume> find(String uuid) throws StorageSystemException, IOException {
+  public Optional<Volume> find(String uuid) throws IOException {
     return list().stream().filter(volume -> volume.uuid().equals(uuid)).findFirst();
   }
 
   /// Looks up a volume or snapshot by any of its names, such as `db@monday`.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Volume resolve(String name) throws StorageSystemException, IOException {
+  public Volume resolve(String name) throws IOException {
     return names().volumeOrSnapshot(name);
   }
 
   /// Looks up a thin pool by its name or UUID, or the only one if `name` is empty.
   ///
-  /// @throws StorageSystemException if there is no such pool, or there are several
+  /// @throws StorageException if there is no such pool, or there are several
   /// @throws IOException if the configuration is unreadable or invalid
-  public Pool pool(String name) throws StorageSystemException, IOException {
+  public Pool pool(String name) throws IOException {
     var names = names();
     return name.isEmpty()
         ? PoolService.find(names, name, Pool::isThin)
@@ -92,9 +92,9 @@ public record ProvisioningService(ServiceContext context) {
 
   /// Creates a volume or clone. If a clone cannot be grown to the requested size, it is deleted.
   ///
-  /// @throws StorageSystemException if the name is taken, or the change is rejected or fails
+  /// @throws StorageException if the name is taken, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public Volume create(ProvisioningSpec wanted) throws StorageSystemException, IOException {
+  public Volume create(ProvisioningSpec wanted) throws IOException {
     var volumes = new VolumeService(context);
     var source = wanted.source();
     var target =
@@ -136,25 +136,25 @@ public record ProvisioningService(ServiceContext context) {
                 it -> !it.isSnapshot() && it.pool().equals(pool) && it.name().equals(wanted.name()))
             .findFirst()
             .orElseThrow(() ->
-                new StorageSystemException.NotFound(
+                new StorageException.NotFound(
                     "volume '%s' was deleted while it was being created".formatted(wanted.name())));
     try {
       return grow(created, wanted.sizeBytes());
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       delete(created);
       throw e;
     }
   }
 
   private static void requireEncryptable(Pool pool, @Nullable Volume source)
-      throws StorageSystemException {
+      throws StorageException {
     if (pool.supports(StorageCapability.HOST_ENCRYPTION)) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "plug-ins cannot encrypt the volumes of %s; encrypt its disks, or use a Lumeo pool or cluster"
               .formatted(pool.name()));
     }
     if (source != null && !VolumeTags.isEncrypted(source.tags())) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "'%s' is not encrypted, so its clone cannot be; copy its files to a new volume"
               .formatted(source.name()));
     }
@@ -172,9 +172,9 @@ public record ProvisioningService(ServiceContext context) {
 
   /// Grows a volume, but not its file system, to at least this [usable size][#usableBytes].
   ///
-  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws StorageException if the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public Volume grow(Volume volume, long sizeBytes) throws StorageSystemException, IOException {
+  public Volume grow(Volume volume, long sizeBytes) throws IOException {
     long missingBytes = sizeBytes - usableBytes(volume);
     if (missingBytes <= 0) {
       return volume;
@@ -193,10 +193,10 @@ public record ProvisioningService(ServiceContext context) {
   ///
   /// @param name is adjusted to the pool's naming rules
   /// @param tags the tags for the snapshot of each volume
-  /// @throws StorageSystemException if the name is taken, or the change is rejected or fails
+  /// @throws StorageException if the name is taken, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public void snapshot(List<Volume> volumes, String name, Function<Volume, List<String>> tags)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var valid = names().inventory().snapshotNames(volumes.getFirst().pool()).sanitize(name);
     var specs =
         volumes.stream()
@@ -215,10 +215,9 @@ public record ProvisioningService(ServiceContext context) {
 
   /// Adds and removes tags in one change, unless they are already as requested.
   ///
-  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws StorageException if the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public void retag(Volume volume, List<String> add, List<String> remove)
-      throws StorageSystemException, IOException {
+  public void retag(Volume volume, List<String> add, List<String> remove) throws IOException {
     var missing = add.stream().filter(tag -> !volume.tags().contains(tag)).toList();
     var present =
         remove.stream().filter(tag -> volume.tags().contains(tag) && !add.contains(tag)).toList();
@@ -235,18 +234,17 @@ public record ProvisioningService(ServiceContext context) {
 
   /// Deletes a volume or snapshot permanently. Its snapshots and clones remain.
   ///
-  /// @throws StorageSystemException if it is held or in use, or the change fails
+  /// @throws StorageException if it is held or in use, or the change fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public void delete(Volume volume) throws StorageSystemException, IOException {
+  public void delete(Volume volume) throws IOException {
     new TrashService(context).delete(List.of(lookup(volume)));
   }
 
   /// A stale inventory could lack a volume, which a caller would take for deleted.
-  private VolumeNameResolver names() throws StorageSystemException, IOException {
+  private VolumeNameResolver names() throws IOException {
     var names = context.read("", (_, resolver) -> resolver);
     if (names.inventory().isStale()) {
-      throw new StorageSystemException.Unreachable(
-          names.systemName() + ": " + Inventory.STALE_WARNING);
+      throw new StorageException.Unavailable(names.systemName() + ": " + Inventory.STALE_WARNING);
     }
     return names;
   }

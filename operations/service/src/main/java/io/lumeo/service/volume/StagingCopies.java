@@ -3,11 +3,11 @@ package io.lumeo.service.volume;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.util.TreeSet;
@@ -19,9 +19,9 @@ public record StagingCopies(ServiceContext context, SnapshotCopier.ChangeApplier
   /// Begins the copy for a new volume, and returns its UUID. It replaces that of an earlier
   /// attempt, whose process was killed.
   ///
-  /// @throws StorageSystemException if a change is rejected or fails
+  /// @throws StorageException if a change is rejected or fails
   public String begin(SnapshotCopyTarget target, String name, long sizeBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var system = target.host().system();
     var pool = target.pool().uuid();
     var source = UUID.nameUUIDFromBytes(("import " + pool + name).getBytes(UTF_8)).toString();
@@ -47,7 +47,7 @@ public record StagingCopies(ServiceContext context, SnapshotCopier.ChangeApplier
   public void delete(StorageSystem system, String snapshot) {
     try (var _ = DeferredInterrupt.begin()) {
       changes.applyOrThrow(system, new Change.Delete(snapshot));
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       context.warn(
           "cannot delete the temporary snapshot %s: %s; delete it later"
               .formatted(snapshot, e.getMessage()));

@@ -10,7 +10,6 @@ import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.change.FreedSpaceEstimator;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -33,11 +32,10 @@ public record TrashService(ServiceContext context) {
   /// Moves volumes of one system to the trash. Nothing is changed unless all are found.
   ///
   /// @param keepFor null for seven days
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var time = Objects.requireNonNullElse(keepFor, Change.Trash.DEFAULT_RETENTION);
     return ChangeRunner.run(
         context,
@@ -58,11 +56,9 @@ public record TrashService(ServiceContext context) {
   /// Deletes volumes of one system permanently, after confirmation. Nothing is changed unless all
   /// are found.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult delete(List<VolumeLookup> refs)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult delete(List<VolumeLookup> refs) throws IOException {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
         context,
@@ -73,10 +69,10 @@ public record TrashService(ServiceContext context) {
   /// Describes the space that the deletions of a dry run would free together; empty unless all are
   /// of snapshots.
   ///
-  /// @throws StorageSystemException if the system cannot be opened
+  /// @throws StorageException if the system cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public Optional<String> describeFreedSpace(String system, ChangeSetResult dryRun)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var changes = dryRun.results().stream().map(result -> result.plan().change()).toList();
     var inventory = dryRun.results().getFirst().inventory().orElseThrow();
     return FreedSpaceEstimator.describe(
@@ -85,11 +81,9 @@ public record TrashService(ServiceContext context) {
 
   /// Restores a volume from the trash under its former name.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult restore(StorageAddress address)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult restore(StorageAddress address) throws IOException {
     return ChangeRunner.run(
         context,
         address.system(),
@@ -103,11 +97,9 @@ public record TrashService(ServiceContext context) {
   /// Deletes a volume in the trash permanently, after confirmation.
   ///
   /// @param early whether to do so before its retention time is over
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult purge(StorageAddress address, boolean early)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult purge(StorageAddress address, boolean early) throws IOException {
     return ChangeRunner.run(
         context,
         address.system(),
@@ -116,10 +108,9 @@ public record TrashService(ServiceContext context) {
 
   /// Empties the trash after one confirmation. The report has no results if it is empty already.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult purgeAll(String system) throws StorageSystemException, IOException {
+  public ChangeSetResult purgeAll(String system) throws IOException {
     var inventory = context.read(system, (_, names) -> names.inventory());
     var trash = inventory.volumes().stream().filter(VolumeNameResolver::isTrashed).toList();
     var loss = "everything in the trash will be permanently deleted: " + formatNames(trash);
@@ -142,7 +133,7 @@ public record TrashService(ServiceContext context) {
   }
 
   private Set<Volume> resolveAll(VolumeNameResolver names, List<VolumeLookup> refs, boolean prompts)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var volumes = new LinkedHashSet<Volume>();
     for (var ref : refs) {
       var volume = resolve(names, ref);
@@ -152,16 +143,15 @@ public record TrashService(ServiceContext context) {
     return volumes;
   }
 
-  private Volume resolve(VolumeNameResolver names, VolumeLookup ref)
-      throws StorageSystemException, IOException {
+  private Volume resolve(VolumeNameResolver names, VolumeLookup ref) throws IOException {
     try {
       return ref.resolve(names);
-    } catch (StorageSystemException.NotFound failure) {
+    } catch (StorageException.NotFound failure) {
       if (ref.kind() != VolumeLookup.Kind.BY_SYNTAX
           || !names.isVolumeOrSnapshot(ref.address().path())) {
         throw failure;
       }
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           failure.getMessage(),
           RemedyAction.TRASH_SNAPSHOT
               .of(ref.address())

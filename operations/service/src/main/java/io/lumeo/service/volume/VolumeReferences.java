@@ -11,7 +11,6 @@ import io.lumeo.service.ConfigurationStore;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.io.IOException;
@@ -41,7 +40,7 @@ record VolumeReferences(
       Inventory inventory,
       Volume volume,
       String newName)
-      throws StorageSystemException, IOException {
+      throws IOException {
 
     var fstab = FstabFile.SYSTEM;
     var mounts =

@@ -11,7 +11,6 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeAccessSettings;
@@ -34,20 +33,18 @@ import org.jspecify.annotations.Nullable;
 public record VolumeService(ServiceContext context) {
   /// Creates an empty volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult create(VolumeSpec wanted) throws StorageSystemException, IOException {
+  public ChangeSetResult create(VolumeSpec wanted) throws IOException {
     return wanted.keyFile() == null ? createInDriver(wanted) : createEncrypted(wanted);
   }
 
   /// Creates an empty encrypted volume. Without a key file, it gets its key when it is first
   /// attached.
   ///
-  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws StorageException if the change is rejected or fails
   /// @throws IOException if the key is unusable, or the audit log is inaccessible
-  public ChangeSetResult createEncrypted(VolumeSpec wanted)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult createEncrypted(VolumeSpec wanted) throws IOException {
     var pool =
         context.read(
             wanted.pool().system(),
@@ -56,15 +53,14 @@ public record VolumeService(ServiceContext context) {
       return new EncryptedVolumeCreator(context, pool, wanted).create();
     }
     if (wanted.keyFile() == null) {
-      throw new StorageSystemException.InvalidArgument(
+      throw new StorageException.InvalidArgument(
           "the volumes of %s are encrypted by its host; specify a key file there"
               .formatted(pool.name()));
     }
     return createInDriver(wanted);
   }
 
-  private ChangeSetResult createInDriver(VolumeSpec wanted)
-      throws StorageSystemException, IOException {
+  private ChangeSetResult createInDriver(VolumeSpec wanted) throws IOException {
     VolumeAccessSettings.requireNoneIn(wanted.tags());
     if (wanted.externalOrigin() != null) {
       context.requireHostAccess("set externalOrigin");
@@ -94,10 +90,9 @@ public record VolumeService(ServiceContext context) {
 
   /// Creates a writable clone.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult createClone(CloneSpec wanted) throws StorageSystemException, IOException {
+  public ChangeSetResult createClone(CloneSpec wanted) throws IOException {
     VolumeAccessSettings.requireNoneIn(wanted.tags());
     return change(
         VolumeLookup.any(wanted.origin()),
@@ -126,11 +121,10 @@ public record VolumeService(ServiceContext context) {
   ///
   /// @param updatesReferences whether the settings and fstab lines that name it follow; false if
   ///   another volume is to take its place
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration, fstab or the audit log is inaccessible
   public ChangeSetResult rename(VolumeLookup ref, String newName, boolean updatesReferences)
-      throws StorageSystemException, IOException {
+      throws IOException {
     var references = new ArrayList<VolumeReferences>();
     var handle = context.open(ref.system());
     var result =
@@ -159,8 +153,7 @@ public record VolumeService(ServiceContext context) {
   /// given.
   ///
   /// @param quotaBytes 0 for no limit
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult set(
       VolumeLookup ref,
@@ -168,92 +161,80 @@ public record VolumeService(ServiceContext context) {
       @Nullable Long quotaBytes,
       IoLimitEdit ioLimits,
       SortedMap<String, String> options)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes, ioLimits, options));
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
   /// Shrinking needs confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult resize(VolumeLookup ref, ResizeSpec wanted)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult resize(VolumeLookup ref, ResizeSpec wanted) throws IOException {
     return change(
         ref, (_, volume) -> resizeChanges(ref, IncompleteCopyValidator.check(volume), wanted));
   }
 
   /// Returns unused blocks to the pool.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult trim(VolumeLookup ref) throws StorageSystemException, IOException {
+  public ChangeSetResult trim(VolumeLookup ref) throws IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
   }
 
   /// Creates or removes the block device of a volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult activate(VolumeLookup ref, boolean active)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult activate(VolumeLookup ref, boolean active) throws IOException {
     return changeComplete(ref, uuid -> new Change.Activate(uuid, active));
   }
 
   /// Lets a volume be activated with its volume group.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult autoActivate(VolumeLookup ref) throws StorageSystemException, IOException {
+  public ChangeSetResult autoActivate(VolumeLookup ref) throws IOException {
     return changeComplete(ref, uuid -> new Change.Maintain(uuid, MaintenanceTask.AUTOACTIVATE));
   }
 
   /// Opens an encrypted volume.
   ///
   /// @param keyFile on the host; null for the one used last
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult unlock(VolumeLookup ref, @Nullable String keyFile)
-      throws StorageSystemException, IOException {
+  public ChangeSetResult unlock(VolumeLookup ref, @Nullable String keyFile) throws IOException {
     return changeComplete(ref, uuid -> new Change.Unlock(uuid, keyFile));
   }
 
   /// Closes an encrypted volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
+  /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult lock(VolumeLookup ref) throws StorageSystemException, IOException {
+  public ChangeSetResult lock(VolumeLookup ref) throws IOException {
     return changeComplete(ref, Change.Lock::new);
   }
 
   /// Explains the space that a volume uses.
   ///
-  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public SpaceUsageExplanation explain(VolumeLookup ref)
-      throws StorageSystemException, IOException {
+  public SpaceUsageExplanation explain(VolumeLookup ref) throws IOException {
     return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
   }
 
   private interface ChangeSetBuilder {
-    ChangeSet build(VolumeNameResolver names, Volume volume)
-        throws StorageSystemException, IOException;
+    ChangeSet build(VolumeNameResolver names, Volume volume) throws IOException;
   }
 
-  private ChangeSetResult change(VolumeLookup ref, ChangeSetBuilder builder)
-      throws StorageSystemException, IOException {
+  private ChangeSetResult change(VolumeLookup ref, ChangeSetBuilder builder) throws IOException {
     return ChangeRunner.run(
         context, ref.system(), names -> builder.build(names, ref.resolve(names)));
   }
 
   private ChangeSetResult changeComplete(VolumeLookup ref, Function<String, Change> ofUuid)
-      throws StorageSystemException, IOException {
+      throws IOException {
     return change(
         ref,
         (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopyValidator.check(volume).uuid())));
@@ -265,7 +246,7 @@ public record VolumeService(ServiceContext context) {
       @Nullable Long quotaBytes,
       IoLimitEdit ioLimits,
       SortedMap<String, String> options)
-      throws StorageSystemException {
+      throws StorageException {
     var changes = new ArrayList<Change>();
     if (!options.isEmpty()) {
       changes.add(new Change.SetVolumeOptions(volume.uuid(), options));

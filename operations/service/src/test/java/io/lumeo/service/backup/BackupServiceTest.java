@@ -3,10 +3,10 @@ package io.lumeo.service.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceFixture;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.lumeo.service.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.backup.BackupVersion;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.VolumeBackup;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.SeededTest;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ class RecoveryGroupsTest {
   private static final List<String> VOLUMES = List.of("data", "index", "wal");
 
   @SeededTest(seeds = 20)
-  void theNewestRunWithAllUploadsIsSelected(Random random) throws StorageSystemException {
+  void theNewestRunWithAllUploadsIsSelected(Random random) throws StorageException {
     var backups = new ArrayList<VolumeBackup>();
     int newestComplete = 0;
     for (int run = 0; run < 6; run++) {
@@ -52,13 +52,12 @@ class RecoveryGroupsTest {
   }
 
   @Test
-  void volumesWithoutACommonRunAreReported() throws StorageSystemException {
+  void volumesWithoutACommonRunAreReported() throws StorageException {
     assertThat(select(List.of(backup("data", 0, 0), backup("wal", 1, 1))).inconsistent())
         .hasSize(2);
   }
 
-  private static RecoverySelection select(List<VolumeBackup> backups)
-      throws StorageSystemException {
+  private static RecoverySelection select(List<VolumeBackup> backups) throws StorageException {
     var newest = new TreeMap<String, VolumeBackup>();
     var properties = new HashMap<String, RecoveryManifest.VolumeProperties>();
     for (var backup : backups) {

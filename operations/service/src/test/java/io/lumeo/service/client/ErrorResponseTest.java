@@ -2,11 +2,11 @@ package io.lumeo.service.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -18,25 +18,25 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ErrorResponseTest {
   static Stream<Arguments> failures() {
     return Stream.of(
-        Arguments.of(new StorageSystemException.NotFound("m", RemedyAction.LIST_VOLUMES.of()), 404),
-        Arguments.of(new StorageSystemException.AlreadyExists("m"), 409),
-        Arguments.of(new StorageSystemException.Busy("m"), 409),
-        Arguments.of(new StorageSystemException.StalePlan("m"), 409),
-        Arguments.of(new StorageSystemException.ReadOnly("m"), 409),
-        Arguments.of(new StorageSystemException.Refused("m"), 422),
-        Arguments.of(new StorageSystemException.Unsupported("m"), 422),
-        Arguments.of(new StorageSystemException.Denied("m"), 403),
-        Arguments.of(new StorageSystemException.OutOfSpace("m", 0), 507),
-        Arguments.of(new StorageSystemException.InvalidArgument("m"), 400),
-        Arguments.of(new StorageSystemException.Damaged("m", new IOException()), 500),
-        Arguments.of(new StorageSystemException.PartiallyApplied("m", new IOException()), 503),
-        Arguments.of(new StorageSystemException.CommandFailed("m"), 503),
-        Arguments.of(new StorageSystemException.Unreachable("m"), 503));
+        Arguments.of(new StorageException.NotFound("m", RemedyAction.LIST_VOLUMES.of()), 404),
+        Arguments.of(new StorageException.AlreadyExists("m"), 409),
+        Arguments.of(new StorageException.Busy("m"), 409),
+        Arguments.of(new StorageException.StalePlan("m"), 409),
+        Arguments.of(new StorageException.ReadOnly("m"), 409),
+        Arguments.of(new StorageException.Refused("m"), 422),
+        Arguments.of(new StorageException.Unsupported("m"), 422),
+        Arguments.of(new StorageException.Denied("m"), 403),
+        Arguments.of(new StorageException.OutOfSpace("m"), 507),
+        Arguments.of(new StorageException.InvalidArgument("m"), 400),
+        Arguments.of(new StorageException.Damaged("m", new IOException()), 500),
+        Arguments.of(new StorageException.PartiallyApplied("m", new IOException()), 503),
+        Arguments.of(new StorageException.CommandFailed("m"), 503),
+        Arguments.of(new StorageException.Unavailable("m"), 503));
   }
 
   @ParameterizedTest
   @MethodSource("failures")
-  void failuresSurviveARoundTrip(StorageSystemException failure, int status) {
+  void failuresSurviveARoundTrip(StorageException failure, int status) {
     var problem = ErrorResponse.of(HttpProblemException.of(failure));
 
     assertThat(problem.status()).isEqualTo(status);
@@ -74,7 +74,7 @@ class ErrorResponseTest {
                         "reason",
                         "d"),
                     ErrorResponse.class)))
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessage("the server returned 418: d");
   }
 }

@@ -7,7 +7,6 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -37,7 +36,7 @@ class NbdOverlayInspectorTest {
   @Test
   void aFullOverlayIsNotReportedAsDamage() {
     assertThatThrownBy(() -> inspect(LOG_BYTES / 2))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class)
+        .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessageStartingWith("cannot write the inspection's temporary files");
   }
 
@@ -50,11 +49,10 @@ class NbdOverlayInspectorTest {
         });
 
     assertThatThrownBy(() -> inspector.inspect("one", volume, REQUEST, ProgressMonitor.none()))
-        .isInstanceOf(StorageException.Failed.class);
+        .isInstanceOf(StorageException.Unavailable.class);
   }
 
-  private SnapshotInspectionReport inspect(long scratchBytes)
-      throws StorageSystemException, IOException {
+  private SnapshotInspectionReport inspect(long scratchBytes) throws IOException {
     return new NbdOverlayInspector(
             (_, address, _, _) ->
                 new SnapshotInspectionReport(List.of(replayLog(address)), List.of()),

@@ -3,9 +3,9 @@ package io.lumeo.service.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.RollingUpgrade.UpgradeStep;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.TestTimeouts;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ class NodeRestartCommandTest {
       new NodeRestartCommand(List.of("ssh", "{address}", "{role}@{node}"), TestTimeouts.HANG);
 
   @Test
-  void theAddressComesWithoutItsPort() throws StorageSystemException {
+  void theAddressComesWithoutItsPort() throws StorageException {
     assertThat(command.argumentsFor(at("db-1.example.org:10001")))
         .containsExactly("ssh", "db-1.example.org", "datanode@d1");
     assertThat(command.argumentsFor(at("[fd00::1]:10001"))).contains("fd00::1");

@@ -3,11 +3,11 @@ package io.lumeo.service.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.helper.CommandAllowlist;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.List;
@@ -58,7 +58,7 @@ class NbdVolumeInspectorTest {
   }
 
   @Test
-  void theHelperAttachesAndCleansUp() throws StorageSystemException {
+  void theHelperAttachesAndCleansUp() throws StorageException {
     var found =
         NbdVolumeInspector.create(host, true)
             .inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
@@ -78,13 +78,13 @@ class NbdVolumeInspectorTest {
     assertThatThrownBy(() ->
             NbdVolumeInspector.create(host, false)
                 .inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none()))
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContaining("connection refused");
     assertThat(ran()).last().asString().startsWith("rmdir ");
   }
 
   @Test
-  void removesLeftoversOfAKilledInspection() throws StorageSystemException {
+  void removesLeftoversOfAKilledInspection() throws StorageException {
     NbdVolumeInspector.create(host, true).removeLeftover(INSPECTION);
     assertThat(host.executed()).allMatch(CommandAllowlist::allows);
     assertThat(ran())

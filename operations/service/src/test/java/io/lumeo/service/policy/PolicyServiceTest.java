@@ -8,7 +8,6 @@ import io.lumeo.service.ServiceFixture;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.volume.TrashService;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.List;
@@ -16,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PolicyServiceTest extends ServiceFixture {
-  private PolicyService.PolicyEditResult add() throws StorageSystemException, IOException {
+  private PolicyService.PolicyEditResult add() throws IOException {
     var hourly = new PolicyChange(List.of(), "@hourly", null, null, 3, Map.of(), null);
     return new PolicyService(context).add(null, List.of(at("db")), hourly, "");
   }

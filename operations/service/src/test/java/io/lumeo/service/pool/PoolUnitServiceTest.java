@@ -60,7 +60,7 @@ class PoolUnitServiceTest {
     service.install(pool, LAUNCHER, List.of("--rest=1"));
     failingVerb = "restart";
     assertThatThrownBy(() -> service.install(pool, LAUNCHER, List.of("--rest=2")))
-        .isInstanceOf(StorageException.Failed.class);
+        .isInstanceOf(StorageException.Unavailable.class);
     assertThat(units.resolve(StorageUnits.ofPool(pool))).content().contains("--rest=1");
   }
 

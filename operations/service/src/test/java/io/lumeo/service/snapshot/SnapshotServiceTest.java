@@ -3,8 +3,8 @@ package io.lumeo.service.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.service.ServiceFixture;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ class SnapshotServiceTest extends ServiceFixture {
     var snapshots = new SnapshotService(context);
     snapshots.hold(at("db@monday"), "anna");
     assertThatThrownBy(() -> snapshots.release(at("db@monday"), "bert", true))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
     snapshots.release(at("db@monday"), "anna", false);
     assertThat(names("a").snapshot("db@monday").tags()).doesNotContain(VolumeTags.hold("anna"));
   }

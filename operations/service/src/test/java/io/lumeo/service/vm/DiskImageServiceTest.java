@@ -2,11 +2,11 @@ package io.lumeo.service.vm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.ServiceFixture;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import org.junit.jupiter.api.Test;
 
 class DiskImageServiceTest extends ServiceFixture {
@@ -16,8 +16,8 @@ class DiskImageServiceTest extends ServiceFixture {
     var unlistable =
         new ForwardingStorageSystem(system) {
           @Override
-          public Inventory basicInventory() throws StorageSystemException {
-            throw new StorageSystemException.Unreachable("no answer");
+          public Inventory basicInventory() throws StorageException {
+            throw new StorageException.Unavailable("no answer");
           }
         };
     var before = names("a");

@@ -3,12 +3,12 @@ package io.lumeo.service.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.ServiceFixture;
 import io.lumeo.service.VolumeLookup;
-import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +39,7 @@ class TrashServiceTest extends ServiceFixture {
   void nothingIsDeletedUnlessAllAreFound() throws Exception {
     var refs = List.of(DB, VolumeLookup.volume(at("missing")));
     assertThatThrownBy(() -> new TrashService(context).delete(refs))
-        .isInstanceOf(StorageSystemException.NotFound.class);
+        .isInstanceOf(StorageException.NotFound.class);
     assertThat(names("a").isVolumeOrSnapshot("db")).isTrue();
   }
 

@@ -4,9 +4,9 @@ import io.lumeo.benchmarks.BenchmarkProgressLog;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.Medians;
+import io.lumeo.block.StorageException;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.SyntheticLvmHost;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -62,7 +62,7 @@ public final class LvmReportParsingBenchmark {
         throw new IOException("of %d volumes %d were seen".formatted(VOLUMES, volumes));
       }
       return spent / 1e6;
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       throw new IOException(e);
     }
   }

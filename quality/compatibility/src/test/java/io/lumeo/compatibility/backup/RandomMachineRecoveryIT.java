@@ -3,6 +3,7 @@ package io.lumeo.compatibility.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
@@ -10,7 +11,6 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.testing.ExternalTool;
@@ -277,7 +277,7 @@ class RandomMachineRecoveryIT {
     return checksums;
   }
 
-  private Inventory inventory() throws StorageSystemException {
+  private Inventory inventory() throws StorageException {
     var all =
         new PoolStorageSystem(
                 "local",

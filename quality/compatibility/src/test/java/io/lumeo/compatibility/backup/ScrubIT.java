@@ -3,6 +3,7 @@ package io.lumeo.compatibility.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.lvm.LvmGuest;
@@ -14,7 +15,6 @@ import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ScryptCost;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
@@ -126,7 +126,7 @@ class ScrubIT {
                   .containsExactly(new VolumeRange(512, 512), new VolumeRange(1280 * 512, 4096)));
       assertThatThrownBy(() ->
               guest.apply(new Change.RollBack(guest.uuid("data"), guest.uuid("one"), true, null)))
-          .isInstanceOf(StorageSystemException.Damaged.class);
+          .isInstanceOf(StorageException.Damaged.class);
     }
   }
 

@@ -2,6 +2,7 @@ package io.lumeo.compatibility.ceph;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
@@ -13,7 +14,6 @@ import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.local.NbdVolumeInspector;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
@@ -57,7 +57,7 @@ class OperationsOnCephIT extends OperationsSuite {
   }
 
   @Test
-  void aPlanThatWasCutIsFoundAndFinished() throws StorageSystemException {
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageException {
     var cluster = (Cluster) place();
     var commands = cluster.rig.commands();
     expectACutPlanIsFoundAndFinished(
@@ -120,7 +120,7 @@ class OperationsOnCephIT extends OperationsSuite {
       Thread.ofPlatform().daemon().start(writer);
     }
 
-    StorageSystem system(CommandRunner commands) throws StorageSystemException {
+    StorageSystem system(CommandRunner commands) throws StorageException {
       return CephDriver.openOnHost(
           commands,
           "ceph",
@@ -188,7 +188,7 @@ class OperationsOnCephIT extends OperationsSuite {
     }
 
     @Override
-    public boolean holds(String uuid, String name) throws StorageSystemException {
+    public boolean holds(String uuid, String name) throws StorageException {
       fetch(String.valueOf(system.details(uuid).get("rbd")));
       return ExternalTool.named("debugfs")
           .run("-R", "cat " + name, image())

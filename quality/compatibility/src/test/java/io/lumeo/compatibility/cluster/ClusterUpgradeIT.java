@@ -3,6 +3,7 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
@@ -12,7 +13,6 @@ import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
 import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.server.InProcessCli;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
@@ -206,7 +206,7 @@ class ClusterUpgradeIT {
     assertThat(up.awaitEnd()).isZero();
   }
 
-  private List<RollingUpgrade.UpgradeStep> restartAll() throws StorageSystemException {
+  private List<RollingUpgrade.UpgradeStep> restartAll() throws StorageException {
     var upgrade = TestUpgradeRunner.of(new ClusterAdminDirectory(cluster()), this::stop);
     var plan = upgrade.plan(true);
     upgrade.run(plan);

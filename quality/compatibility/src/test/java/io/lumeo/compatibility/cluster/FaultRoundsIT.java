@@ -3,6 +3,7 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -11,7 +12,6 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -81,7 +81,7 @@ class FaultRoundsIT {
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
   void flushedDataSurvivesAndNoReadIsStale(@TempDir(factory = TmpfsTempDirFactory.class) Path dir)
-      throws IOException, StorageSystemException {
+      throws IOException {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
     try (var old = Files.list(results)) {
       for (var file : old.toList()) {
@@ -136,7 +136,7 @@ class FaultRoundsIT {
   /// Like `lumeo cluster upgrade --all`, but upgrades only the next node of each role. Among
   /// masters, the leader goes first.
   private void upgrade(int round, ClusterOnMachines cluster, RegisterClients clients)
-      throws IOException, StorageSystemException {
+      throws IOException {
     cluster.awaitWhole();
     var upgrade =
         TestUpgradeRunner.of(
@@ -164,7 +164,7 @@ class FaultRoundsIT {
   private static List<RollingUpgrade.UpgradeStep> planOf(RollingUpgrade upgrade) {
     return await()
         .pollInSameThread()
-        .ignoreExceptionsInstanceOf(StorageSystemException.class)
+        .ignoreExceptionsInstanceOf(StorageException.class)
         .until(() -> upgrade.plan(true), plan -> !plan.isEmpty());
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
@@ -14,7 +15,6 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -80,7 +80,7 @@ class OperationsOnClusterIT extends OperationsSuite {
 
   private static void create(
       StorageSystem system, String pool, String name, long bytes, Map<String, String> options)
-      throws StorageSystemException {
+      throws StorageException {
     var create =
         new Change.CreateVolume(
             pool, name, bytes, new TreeSet<>(), null, null, null, new TreeMap<>(options));
@@ -187,7 +187,7 @@ class OperationsOnClusterIT extends OperationsSuite {
 
     /// The gateway releases a lease shortly after its client disconnects.
     @Override
-    public void rest() throws StorageSystemException {
+    public void rest() throws StorageException {
       await()
           .until(() ->
               system.inventory().volumes().stream()

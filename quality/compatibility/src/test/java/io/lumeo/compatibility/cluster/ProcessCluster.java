@@ -106,7 +106,7 @@ final class ProcessCluster implements AutoCloseable {
     try {
       layout.awaitReady(
           TestTimeouts.HANG, () -> running.values().stream().allMatch(ProcessCluster::isAlive));
-    } catch (StorageException.Failed e) {
+    } catch (StorageException.Unavailable e) {
       throw new AssertionError(e.getMessage() + "\n" + logs(), e);
     }
   }

@@ -1,10 +1,10 @@
 package io.lumeo.compatibility.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.TestTimeouts;
 import java.lang.System.Logger.Level;
 import java.time.InstantSource;
@@ -17,7 +17,7 @@ final class TestUpgradeRunner {
   private TestUpgradeRunner() {}
 
   static RollingUpgrade of(ClusterAdminDirectory cluster, RollingUpgrade.NodeRestarter restart)
-      throws StorageSystemException {
+      throws StorageException {
     var credentials = Map.of("credentials", cluster.credentials().toString());
     var system =
         new ClusterDriver().open("cluster", credentials, cluster.path(), InstantSource.system());

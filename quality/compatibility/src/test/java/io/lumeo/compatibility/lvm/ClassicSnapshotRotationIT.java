@@ -8,12 +8,12 @@ import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.nio.file.Files;
@@ -123,7 +123,7 @@ class ClassicSnapshotRotationIT {
     }
   }
 
-  private static List<Volume> snapshots(StorageSystem system) throws StorageSystemException {
+  private static List<Volume> snapshots(StorageSystem system) throws StorageException {
     return system.basicInventory().volumes().stream()
         .filter(it -> it.isSnapshot() && !VolumeTags.isInTrash(it.tags()))
         .sorted(Comparator.comparing(Volume::name))

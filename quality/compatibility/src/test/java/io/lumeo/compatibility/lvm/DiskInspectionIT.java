@@ -4,13 +4,13 @@ import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.FAILED;
 import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceFileSystemInspector;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
@@ -102,7 +102,7 @@ class DiskInspectionIT {
           NOT_VERIFIABLE | empty          | truncate -s 16M d; echo label: gpt >t; sfdisk -q --no-tell-kernel d <t
           """)
   void aLostSignatureIsDamageAndRawDataIsNot(Verdict verdict, String detail, String making)
-      throws StorageSystemException {
+      throws StorageException {
     var script =
         """
         cd "$1"; PATH=$PATH:/usr/sbin:/sbin
@@ -119,7 +119,7 @@ class DiskInspectionIT {
   }
 
   private SnapshotInspectionReport inspect(CommandRunner commands, Path image, Path out)
-      throws StorageSystemException {
+      throws StorageException {
     return new DeviceFileSystemInspector(new HostCommandRunner(commands), directory.resolve("look"))
         .inspect(image.toString(), true, PartitionedDisk.request("", out), ProgressMonitor.none());
   }

@@ -8,6 +8,7 @@ import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.metrics.StorageMetrics;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -21,7 +22,6 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthCheckFormatter;
 import io.lumeo.reports.doctor.HealthChecker;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.testing.RepositoryPaths;
@@ -123,8 +123,7 @@ class DoctorOnLvmIT {
   }
 
   @Test
-  void everyFaultIsFoundAndEveryAdvisedCommandIsAccepted()
-      throws IOException, StorageSystemException {
+  void everyFaultIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       makeSick(guest);
       var unchanged = remembering(guest.rig.commands());
@@ -273,7 +272,7 @@ class DoctorOnLvmIT {
     }
   }
 
-  private static void repair(LvmGuest guest, List<Problem> findings) throws StorageSystemException {
+  private static void repair(LvmGuest guest, List<Problem> findings) throws StorageException {
     guest.shell(
         """
         dmsetup resume vg-stuck
@@ -296,7 +295,7 @@ class DoctorOnLvmIT {
 
   /// Returns the problems that cannot coexist with the others. The devices file hides all volume
   /// groups but one.
-  private static List<Problem> withOtherSettings(LvmGuest guest) throws StorageSystemException {
+  private static List<Problem> withOtherSettings(LvmGuest guest) throws StorageException {
     guest.shell(
         """
         cd /run/lvm-system

@@ -4,10 +4,10 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.KilledProcess;
 import io.lumeo.compatibility.KilledProcess.Moment;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -136,7 +136,7 @@ class KilledPlansIT {
     return unfinished.getFirst();
   }
 
-  private Result finish(UnfinishedPlan plan) throws StorageSystemException {
+  private Result finish(UnfinishedPlan plan) throws StorageException {
     var result = guest.system.resume(plan, ProgressMonitor.none()).result();
     assertThat(guest.system.unfinishedPlans()).isEmpty();
     return result;

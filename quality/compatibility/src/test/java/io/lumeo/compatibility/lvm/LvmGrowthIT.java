@@ -5,9 +5,9 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.PlanOutcome.Result;
@@ -26,8 +26,7 @@ class LvmGrowthIT {
   @TempDir Path directory;
 
   @Test
-  void volumesGrowWithTheirFileSystemsWhileTheyAreWrittenTo()
-      throws IOException, StorageSystemException {
+  void volumesGrowWithTheirFileSystemsWhileTheyAreWrittenTo() throws IOException {
     try (var guest = LvmGuest.boot(directory, 1600, 300, 300, 300)) {
       guest.rig.loadRaid();
       guest.shell(
@@ -102,7 +101,7 @@ class LvmGrowthIT {
 
   /// Uses a mount point with shell metacharacters, quotes, spaces and newlines.
   private static void growsWhereverItIsMounted(LvmGuest guest, String name)
-      throws StorageSystemException {
+      throws StorageException {
     var point = "/mnt/it's \"$(touch pwned)\" `touch pwned` \\ \t\nb;touch pwned";
     guest.shell("umount /mnt/%s", name);
     guest.rig.run("mkdir", "-p", point).expectSuccess();
@@ -118,8 +117,7 @@ class LvmGrowthIT {
   }
 
   @Test
-  void partialExtensionIsCompletedAndImpossibleOneIsRejected()
-      throws IOException, StorageSystemException {
+  void partialExtensionIsCompletedAndImpossibleOneIsRejected() throws IOException {
     try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(
           """
@@ -158,7 +156,7 @@ class LvmGrowthIT {
       }
       assertThatThrownBy(() ->
               guest.apply(new Change.CreateVolume(guest.group(), "large", 4000 * MIB, none())))
-          .isInstanceOf(StorageSystemException.OutOfSpace.class);
+          .isInstanceOf(StorageException.OutOfSpace.class);
     }
   }
 

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.HealthChecker;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
@@ -168,17 +168,17 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   /// Runs the health checks.
-  HealthCheckReport examine() throws StorageSystemException {
+  HealthCheckReport examine() throws StorageException {
     var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
     return HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults());
   }
 
-  public PlanOutcome apply(Change change) throws StorageSystemException {
+  public PlanOutcome apply(Change change) throws StorageException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
-  Volume volume(String name) throws StorageSystemException {
+  Volume volume(String name) throws StorageException {
     return system
         .inventory()
         .volume("vg/" + name)

@@ -7,7 +7,6 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.helper.CommandAllowlist;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
@@ -39,7 +38,7 @@ class LvmInspectionIT {
   @TempDir Path directory;
 
   @Test
-  void snapshotsAreCheckedAndFilesComeOutOfThem() throws IOException, StorageSystemException {
+  void snapshotsAreCheckedAndFilesComeOutOfThem() throws IOException {
     try (var guest = LvmGuest.boot(directory, 2000)) {
       guest.shell(
           """
@@ -124,7 +123,7 @@ class LvmInspectionIT {
   }
 
   /// A GPT in a classic snapshot; in a thin one an MBR, with a mounted XFS in a logical partition.
-  private void partitionsAreInspected(LvmGuest guest) throws IOException, StorageSystemException {
+  private void partitionsAreInspected(LvmGuest guest) throws IOException {
     guest.rig.loadLoop();
     guest.shell(
         """

@@ -4,9 +4,8 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.Pool.AutoExtendRule;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.io.IOException;
@@ -22,7 +21,7 @@ class LvmMonitoredPoolIT {
   @TempDir Path directory;
 
   @Test
-  void lvmExtendsAPoolByTheProfileThatItWasGiven() throws IOException, StorageSystemException {
+  void lvmExtendsAPoolByTheProfileThatItWasGiven() throws IOException {
     try (var guest = LvmGuest.boot(directory, 1000)) {
       guest.rig.enableDmeventd();
       guest.shell(
@@ -54,8 +53,7 @@ class LvmMonitoredPoolIT {
   }
 
   @Test
-  void aRepairKeepsTheMetadataOfBeforeAndIsNotDoneTwice()
-      throws IOException, StorageSystemException {
+  void aRepairKeepsTheMetadataOfBeforeAndIsNotDoneTwice() throws IOException {
     try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -T -L 100M --poolmetadatasize 8M -V 100M -n data vg/pool");
       guest.mountNew("ext4", "data");

@@ -4,9 +4,9 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.Pool.AutoExtendRule;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.StoreSize;
@@ -68,16 +68,16 @@ class LvmOfDebian13IT {
     }
   }
 
-  private void make(Change change) throws StorageSystemException {
+  private void make(Change change) throws StorageException {
     make(change, Result.DONE);
   }
 
-  private void make(Change change, Result result) throws StorageSystemException {
+  private void make(Change change, Result result) throws StorageException {
     assertThat(guest.apply(change).result()).as(change.toString()).isEqualTo(result);
     made.add(change.getClass());
   }
 
-  private void growAndMergeClassic() throws StorageSystemException {
+  private void growAndMergeClassic() throws StorageException {
     make(new Change.AddDevices(guest.group(), List.of(guest.rig.disk(1))));
     make(new Change.CreateVolume(guest.group(), "files", 304 * MIB, none()));
     guest.mountNew("xfs", "files");
@@ -100,7 +100,7 @@ class LvmOfDebian13IT {
     guest.shell("umount /mnt/data");
   }
 
-  private void makePools() throws StorageSystemException {
+  private void makePools() throws StorageException {
     guest.shell(
         """
         mkdir -p /run/lvm-system/profile
@@ -137,7 +137,7 @@ class LvmOfDebian13IT {
         none());
   }
 
-  private void snapshotThin() throws StorageSystemException {
+  private void snapshotThin() throws StorageException {
     make(new Change.CreateVolume(guest.uuid("pool"), "thin", 304 * MIB, none()));
     guest.mountNew("xfs", "thin");
     guest.shell("echo here >/mnt/thin/file; sync");
@@ -150,7 +150,7 @@ class LvmOfDebian13IT {
     guest.shell("grep here /mnt/thin/file; test ! -e /mnt/thin/later; umount /mnt/thin");
   }
 
-  private void removeAndRestore() throws StorageSystemException {
+  private void removeAndRestore() throws StorageException {
     var clone = guest.uuid("clone");
     make(new Change.Rename(clone, "renamed"));
     make(new Change.SetTags(clone, new TreeSet<>(List.of("a=b")), none()));
@@ -166,7 +166,7 @@ class LvmOfDebian13IT {
     make(new Change.Delete(guest.uuid("brief")));
   }
 
-  private void beginAndCompleteACopy() throws StorageSystemException {
+  private void beginAndCompleteACopy() throws StorageException {
     make(
         new Change.BeginCopy(
             guest.uuid("pool"), "copy", 40 * MIB, null, "s", "o", Instant.EPOCH, none()));
@@ -174,7 +174,7 @@ class LvmOfDebian13IT {
     make(new Change.CompleteCopy(guest.uuid("copy")));
   }
 
-  private void lockAndUnlock() throws StorageSystemException {
+  private void lockAndUnlock() throws StorageException {
     guest.rig.loadEncryption();
     guest.shell("echo key >/run/key");
     var create =

@@ -5,8 +5,8 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome.Result;
@@ -26,7 +26,7 @@ class LvmPoolsIT {
   @TempDir Path directory;
 
   @Test
-  void poolsAreCreatedFilledExtendedAndTrimmed() throws IOException, StorageSystemException {
+  void poolsAreCreatedFilledExtendedAndTrimmed() throws IOException {
     try (var guest = LvmGuest.boot(directory, 600, 400, 300)) {
       var devices =
           new Change.AddDevices(guest.group(), List.of(guest.rig.disk(1), guest.rig.disk(2)));
@@ -102,13 +102,13 @@ class LvmPoolsIT {
     }
   }
 
-  private static void expectOutOfSpace(LvmGuest guest) throws StorageSystemException {
+  private static void expectOutOfSpace(LvmGuest guest) throws StorageException {
     assertThat(guest.system.inventory().pool(guest.uuid("pool")).orElseThrow().health().state())
         .isEqualTo(HealthStatus.State.OUT_OF_SPACE);
   }
 
   /// Writes to a full pool in queue mode block without error until the pool is extended.
-  private static void fullPoolResumesAfterExtension(LvmGuest guest) throws StorageSystemException {
+  private static void fullPoolResumesAfterExtension(LvmGuest guest) throws StorageException {
     guest.shell(
         """
         lvchange --errorwhenfull n vg/pool
@@ -156,7 +156,7 @@ class LvmPoolsIT {
   }
 
   @Test
-  void removalIsReversibleAndLimitedToManagedVolumes() throws IOException, StorageSystemException {
+  void removalIsReversibleAndLimitedToManagedVolumes() throws IOException {
     try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -y -L 20M -n foreign vg");
       guest.apply(
@@ -168,7 +168,7 @@ class LvmPoolsIT {
       assertThatThrownBy(() -> guest.apply(new Change.Trash(guest.uuid("foreign"), Duration.ZERO)))
           .isInstanceOf(Refused.class);
       assertThatThrownBy(() -> guest.apply(new Change.Trash(uuid, Duration.ZERO)))
-          .isInstanceOf(StorageSystemException.Busy.class);
+          .isInstanceOf(StorageException.Busy.class);
       guest.shell("umount /mnt/mine");
       guest.apply(new Change.Trash(uuid, Duration.ofDays(7)));
       assertThat(guest.output("lvs --noheadings -o lv_name vg")).contains("lumeo-trash-");

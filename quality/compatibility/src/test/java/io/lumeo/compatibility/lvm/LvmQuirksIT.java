@@ -3,9 +3,9 @@ package io.lumeo.compatibility.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.StoreSize;
@@ -65,7 +65,7 @@ class LvmQuirksIT {
   }
 
   @Test
-  void aStoreIsExtendedNoFurtherThanItCanBeUsed() throws StorageSystemException {
+  void aStoreIsExtendedNoFurtherThanItCanBeUsed() throws StorageException {
     guest.shell("lvextend -q -L +9000M vg/snap");
     assertThat(guest.mib("snap")).isEqualTo(24);
 
@@ -94,7 +94,7 @@ class LvmQuirksIT {
 
   /// Kernels since 6.8 count nested freezes; for older ones see [LvmSnapshotsIT].
   @Test
-  void aSnapshotOfAFrozenFileSystemLeavesItFrozen() throws StorageSystemException {
+  void aSnapshotOfAFrozenFileSystemLeavesItFrozen() throws StorageException {
     guest.shell("lvcreate -q -y -L 20M -n cold vg");
     guest.mountNew("ext4", "cold");
     guest.shell("fsfreeze --freeze /mnt/cold");
@@ -153,7 +153,7 @@ class LvmQuirksIT {
   }
 
   @Test
-  void moreDataThanItsMetadataDoForTakeMoreOfThemAndThatIsForetold() throws StorageSystemException {
+  void moreDataThanItsMetadataDoForTakeMoreOfThemAndThatIsForetold() throws StorageException {
     guest.shell("lvcreate -q -T -L 100M --poolmetadatasize 4M -c 64k vg/large-pool");
     var more = guest.system.plan(new Change.ExtendPoolData(guest.uuid("large-pool"), 5L << 30));
     long foretold =
@@ -174,7 +174,7 @@ class LvmQuirksIT {
     var extend =
         new Change.ExtendVolume(guest.uuid("piece"), 8 * LvmGuest.MIB, FileSystemResize.LEAVE);
     assertThatThrownBy(() -> guest.system.plan(extend))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class)
+        .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessageContaining("vg/piece must be contiguous");
     assertThat(guest.byHand("lvextend -l 2 vg/piece").expectExit(5).stderr())
         .contains("Insufficient suitable contiguous allocatable extents");
@@ -231,7 +231,7 @@ class LvmQuirksIT {
   }
 
   @Test
-  void aVolumeOfTwoSegmentsHasTwoRowsAndIsOneVolume() throws StorageSystemException {
+  void aVolumeOfTwoSegmentsHasTwoRowsAndIsOneVolume() throws StorageException {
     guest.shell(
         """
         lvcreate -q -y -l 1 -n two-parts vg

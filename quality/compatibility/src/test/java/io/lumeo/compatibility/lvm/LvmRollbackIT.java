@@ -5,6 +5,8 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -12,8 +14,6 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -30,8 +30,7 @@ class LvmRollbackIT {
   @TempDir Path directory;
 
   @Test
-  void anySequenceOfThinRollbacksKeepsIdentitiesAndOrigins()
-      throws IOException, StorageSystemException {
+  void anySequenceOfThinRollbacksKeepsIdentitiesAndOrigins() throws IOException {
     try (var guest = LvmGuest.boot(directory, 200)) {
       guest.shell("lvcreate -q -T -L 64M -V 8M -n data vg/pool; lvchange --addtag mine vg/data");
       var data = guest.uuid("data");
@@ -64,7 +63,7 @@ class LvmRollbackIT {
   }
 
   private static void rollBack(LvmGuest guest, Change.RollBack change, String text, long mib)
-      throws StorageSystemException {
+      throws StorageException {
     guest.apply(change);
     assertThat(guest.output("head -c 3 /dev/vg/data")).isEqualTo(text);
     var volume = guest.system.basicInventory().volume("vg/data").orElseThrow();
@@ -77,8 +76,7 @@ class LvmRollbackIT {
   }
 
   @Test
-  void aTruncatedSnapshotIsRefusedAndAFailedMergeIsAFailure()
-      throws IOException, StorageSystemException {
+  void aTruncatedSnapshotIsRefusedAndAFailedMergeIsAFailure() throws IOException {
     try (var guest = LvmGuest.boot(directory, 200, 40)) {
       guest.shell(
           """
@@ -122,7 +120,7 @@ class LvmRollbackIT {
               false,
               "safety");
       assertThatThrownBy(() -> guest.apply(failing))
-          .isInstanceOf(StorageSystemException.CommandFailed.class)
+          .isInstanceOf(StorageException.CommandFailed.class)
           .hasMessageContaining("the merge of snap failed");
       assertThat(guest.system.basicInventory().volume("worn/safety")).isPresent();
       assertThat(guest.system.unfinishedPlans()).isEmpty();
@@ -130,8 +128,7 @@ class LvmRollbackIT {
   }
 
   @Test
-  void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued()
-      throws IOException, StorageSystemException {
+  void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued() throws IOException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       guest.shell(
           """
@@ -172,8 +169,7 @@ class LvmRollbackIT {
   }
 
   @Test
-  void aPoolThatTurnsReadOnlyAfterTheLastCheckFailsTheRollback()
-      throws IOException, StorageSystemException {
+  void aPoolThatTurnsReadOnlyAfterTheLastCheckFailsTheRollback() throws IOException {
     try (var guest = LvmGuest.boot(directory, 100)) {
       guest.shell(
           """
@@ -201,7 +197,7 @@ class LvmRollbackIT {
 
       assertThatThrownBy(() ->
               guest.apply(new Change.RollBack(guest.uuid("data"), guest.uuid("old"), false, null)))
-          .isInstanceOf(StorageSystemException.CommandFailed.class)
+          .isInstanceOf(StorageException.CommandFailed.class)
           .hasMessageContaining("transaction ids differ");
     }
   }

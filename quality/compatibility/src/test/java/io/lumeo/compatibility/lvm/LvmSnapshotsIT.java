@@ -5,12 +5,12 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
@@ -33,8 +33,7 @@ class LvmSnapshotsIT {
   @TempDir Path directory;
 
   @Test
-  void classicSnapshotsAreSizedExtendedOverflowAndAreMerged()
-      throws IOException, StorageSystemException {
+  void classicSnapshotsAreSizedExtendedOverflowAndAreMerged() throws IOException {
     try (var guest = LvmGuest.boot(directory, 1800)) {
       guest.shell(
           """
@@ -80,7 +79,7 @@ class LvmSnapshotsIT {
       expectDelayed(
           guest, new Change.RollBack(guest.uuid("files"), guest.uuid("week"), false, null));
       assertThatThrownBy(() -> guest.apply(new Change.Activate(guest.uuid("data"), true)))
-          .isInstanceOf(StorageSystemException.Busy.class);
+          .isInstanceOf(StorageException.Busy.class);
       // Make the merges as slow as those of large volumes.
       guest.shell("echo 10 >/sys/module/dm_snapshot/parameters/snapshot_copy_throttle");
       guest.expectWritten("data", "files");
@@ -107,7 +106,7 @@ class LvmSnapshotsIT {
   }
 
   private static void expectDelayed(LvmGuest guest, Change.RollBack change)
-      throws StorageSystemException {
+      throws StorageException {
     var rolled = guest.apply(change);
     assertThat(rolled.result()).isEqualTo(Result.DELAYED);
     assertThat(rolled.pending()).hasSize(1);
@@ -118,7 +117,7 @@ class LvmSnapshotsIT {
     return new Change.CreateSnapshot(guest.uuid(origin), name, size, true, false, none());
   }
 
-  private static void remove(LvmGuest guest, String name) throws StorageSystemException {
+  private static void remove(LvmGuest guest, String name) throws StorageException {
     var uuid = guest.uuid(name);
     guest.apply(new Change.Trash(uuid, Duration.ZERO));
     guest.apply(new Change.Purge(uuid));
@@ -127,7 +126,7 @@ class LvmSnapshotsIT {
 
   /// Overwritten blocks are exclusive to the snapshot. The metadata snapshot used to count them is
   /// released.
-  private static void expectItsSpaceIsKnown(LvmGuest guest) throws StorageSystemException {
+  private static void expectItsSpaceIsKnown(LvmGuest guest) throws StorageException {
     guest.shell("dd if=/dev/urandom of=/mnt/data/kept bs=1M count=4 conv=notrunc,fsync");
     var pool = guest.system.inventory().pool("pool").orElseThrow();
     var two = guest.uuid("two");
@@ -149,7 +148,7 @@ class LvmSnapshotsIT {
   }
 
   @Test
-  void thinSnapshotsAreTakenClonedMergedAndKept() throws IOException, StorageSystemException {
+  void thinSnapshotsAreTakenClonedMergedAndKept() throws IOException {
     try (var guest = LvmGuest.boot(directory, 1600)) {
       guest.shell(
           """
@@ -187,7 +186,7 @@ class LvmSnapshotsIT {
       assertThat(guest.volume("one").uuid()).isEqualTo(one);
       guest.expectWritten("data");
       assertThatThrownBy(() -> guest.apply(new Change.Activate(guest.uuid("data"), true)))
-          .isInstanceOf(StorageSystemException.Busy.class);
+          .isInstanceOf(StorageException.Busy.class);
       guest.shell("umount /mnt/data");
       assertThat(guest.apply(new Change.Activate(guest.uuid("data"), true)).result())
           .isEqualTo(Result.DONE);
@@ -215,7 +214,7 @@ class LvmSnapshotsIT {
 
   @Test
   void aPoolAboveItsThresholdOrShortOfMetadataTakesNoSnapshotAndThatIsForeseen()
-      throws IOException, StorageSystemException {
+      throws IOException {
     try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(
           """
@@ -269,7 +268,7 @@ class LvmSnapshotsIT {
     assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain("refused");
   }
 
-  private static void keepsItsReserve(LvmGuest guest) throws StorageSystemException {
+  private static void keepsItsReserve(LvmGuest guest) throws StorageException {
     var careful = guest.keeping(10);
     var pool = guest.uuid("pool");
     long free = Long.parseLong(guest.output("vgs --noheadings -o vg_free_count vg"));
@@ -282,7 +281,7 @@ class LvmSnapshotsIT {
         .hasMessageContaining("at least 4 MiB");
   }
 
-  private static void isLeftAloneWhileItIsSuspended(LvmGuest guest) throws StorageSystemException {
+  private static void isLeftAloneWhileItIsSuspended(LvmGuest guest) throws StorageException {
     guest.shell("dmsetup suspend vg-data");
     assertThat(guest.volume("data").sizeBytes()).isEqualTo(200 * MIB);
     assertThatThrownBy(() -> guest.apply(snapshot(guest, "data", "refused", null)))
@@ -292,8 +291,7 @@ class LvmSnapshotsIT {
   }
 
   @Test
-  void aFileSystemIsFrozenThroughTheLayersAboveItsVolume()
-      throws IOException, StorageSystemException {
+  void aFileSystemIsFrozenThroughTheLayersAboveItsVolume() throws IOException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       guest.rig.loadEncryption();
       guest.rig.loadLoop();
@@ -346,8 +344,7 @@ class LvmSnapshotsIT {
   /// LVM freezes the file system itself, which kernels before 6.8 reject if it is already frozen.
   /// With plain LVM, that leaks a device that blocks deactivation of the volume group.
   @Test
-  void aFrozenFileSystemIsBusyForDebian12sKernelAndNothingIsLeftOfTheAttempt()
-      throws IOException, StorageSystemException {
+  void aFrozenFileSystemIsBusyForDebian12sKernelAndNothingIsLeftOfTheAttempt() throws IOException {
     try (var guest = LvmGuest.bootDebian12(directory, 100)) {
       guest.shell(
           """
@@ -360,7 +357,7 @@ class LvmSnapshotsIT {
           directory);
       assertThatThrownBy(
               () -> guest.apply(snapshot(guest, "cold", "no", new StoreSize.OfOrigin(20))))
-          .isInstanceOf(StorageSystemException.Busy.class)
+          .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("thaw it (fsfreeze --unfreeze)");
       guest.shell(
           """

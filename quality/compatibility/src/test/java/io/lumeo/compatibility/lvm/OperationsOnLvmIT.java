@@ -2,13 +2,13 @@ package io.lumeo.compatibility.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,7 +44,7 @@ class OperationsOnLvmIT extends OperationsSuite {
   }
 
   @Test
-  void volumeGroupIsExtendedAndPoolHonorsDiscardMode() throws StorageSystemException {
+  void volumeGroupIsExtendedAndPoolHonorsDiscardMode() throws StorageException {
     var device = guest.rig.disk(1);
     guest.apply(new Change.AddDevices(guest.group(), List.of(device)));
     assertThat(guest.output("pvs --noheadings -o vg_name %s", device)).isEqualTo("vg");
@@ -55,7 +55,7 @@ class OperationsOnLvmIT extends OperationsSuite {
   }
 
   @Test
-  void aPlanThatWasCutIsFoundAndFinished() throws StorageSystemException {
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageException {
     expectACutPlanIsFoundAndFinished(((Host) place()).dyingHalfway());
   }
 

@@ -3,9 +3,9 @@ package io.lumeo.compatibility.lvm;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
@@ -179,7 +179,7 @@ class TroubleshootingGuideIT {
   }
 
   private void repair(String name, TroubleshootingGuide.Section section, Failure failure)
-      throws IOException, StorageSystemException {
+      throws IOException {
     var own = directory.resolve(Integer.toString(name.hashCode() & 0xfffffff));
     assertThat(own.toFile().mkdir()).isTrue();
     disk = own.resolve("disk0");
@@ -195,7 +195,7 @@ class TroubleshootingGuideIT {
   }
 
   private static void checkDoctor(LvmGuest guest, String fault, boolean isThere)
-      throws StorageSystemException {
+      throws StorageException {
     if (fault.isEmpty()) {
       return;
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.tuning.BenchmarkLimits;
@@ -38,7 +37,7 @@ class TuningIT {
   @TempDir Path directory;
 
   @Test
-  void chunkSizesAreCompared() throws IOException, StorageSystemException {
+  void chunkSizesAreCompared() throws IOException {
     var chunks =
         study(
             (tuner, rig) -> tuner.chunkSize(oneDisk(rig), CHUNKS, EFFORT),
@@ -53,7 +52,7 @@ class TuningIT {
 
   @Test
   @Nightly
-  void theCostOfSnapshotsIsMeasured() throws IOException, StorageSystemException {
+  void theCostOfSnapshotsIsMeasured() throws IOException {
     var snapshots =
         study(
             (tuner, rig) -> tuner.snapshotCost(oneDisk(rig), EFFORT),
@@ -65,7 +64,7 @@ class TuningIT {
 
   @Test
   @Nightly
-  void layoutsAreCompared() throws IOException, StorageSystemException {
+  void layoutsAreCompared() throws IOException {
     Measurement onOwnDevices =
         (tuner, rig) -> {
           rig.loadRaid();
@@ -93,14 +92,13 @@ class TuningIT {
   }
 
   private interface Measurement {
-    TuningReport take(StorageTuner tuner, UserModeLinuxGuest rig)
-        throws IOException, StorageSystemException;
+    TuningReport take(StorageTuner tuner, UserModeLinuxGuest rig) throws IOException;
   }
 
   /// Runs a benchmark, which must store its results and leave the host unchanged.
   private TuningReport study(
       Measurement measurement, String name, Function<TuningReport, String> table)
-      throws IOException, StorageSystemException {
+      throws IOException {
     try (var guest = LvmGuest.bootWithMemory(directory, REWRITE ? 3840 : 768, 500, 200, 200, 200);
         var database = StateDatabase.open(directory.resolve("state.db"))) {
       guest.shell("lvcreate -q -y -L 16M -n precious vg; sha256sum /dev/vg/precious >/run/sum");
@@ -141,7 +139,7 @@ class TuningIT {
 
   /// The leftovers of a killed benchmark are found by their tags.
   @Test
-  void leftoversOfKilledBenchmarkAreRemoved() throws IOException, StorageSystemException {
+  void leftoversOfKilledBenchmarkAreRemoved() throws IOException {
     try (var guest = LvmGuest.boot(directory, 300, 100);
         var database = StateDatabase.open(directory.resolve("state.db"))) {
       guest.shell(

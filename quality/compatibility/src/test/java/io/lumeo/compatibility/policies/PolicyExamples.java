@@ -1,12 +1,12 @@
 package io.lumeo.compatibility.policies;
 
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ final class PolicyExamples {
   private PolicyExamples() {}
 
   /// Returns what `lumeo policy add` writes.
-  static String added(String schedule, @Nullable Integer keep) throws StorageSystemException {
+  static String added(String schedule, @Nullable Integer keep) throws StorageException {
     var selector = new VolumeSelector(Glob.ANY, Glob.ANY, new Glob("data"), List.of());
     var change = new PolicyChange(List.of(selector), schedule, null, null, keep, Map.of(), null);
     var main = new ConfigSourceFile("lumeo.yaml", "hosts: [{name: host, kind: lvm}]\n");
@@ -46,7 +46,7 @@ final class PolicyExamples {
   }
 
   /// Returns the distinct policies of the manual's files and commands.
-  static Set<String> ofManual() throws IOException, StorageSystemException {
+  static Set<String> ofManual() throws IOException {
     var examples = new LinkedHashSet<String>();
     try (var files = Files.walk(Path.of(System.getProperty("lumeo.root"), "docs"))) {
       for (var file :

@@ -1,5 +1,6 @@
 package io.lumeo.compatibility.policies;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.ceph.InMemoryCeph;
 import io.lumeo.cluster.driver.ClusterDriver;
@@ -16,7 +17,6 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.plan.Change;
@@ -92,7 +92,7 @@ abstract class SimulatedStorage implements Closeable {
     return directory.resolve("driver");
   }
 
-  static void createVolume(StorageSystem system) throws StorageSystemException {
+  static void createVolume(StorageSystem system) throws StorageException {
     var pool = system.inventory().pools().getFirst().uuid();
     var create = new Change.CreateVolume(pool, "data", 16 * MIB, new TreeSet<>());
     system.apply(system.plan(create), ProgressMonitor.none());
@@ -210,12 +210,12 @@ abstract class SimulatedStorage implements Closeable {
     }
 
     @Override
-    public Inventory inventory() throws StorageSystemException {
+    public Inventory inventory() throws StorageException {
       return dated(system.inventory());
     }
 
     @Override
-    public Inventory basicInventory() throws StorageSystemException {
+    public Inventory basicInventory() throws StorageException {
       return dated(system.basicInventory());
     }
 
@@ -250,13 +250,13 @@ abstract class SimulatedStorage implements Closeable {
     private final InMemoryCeph ceph = new InMemoryCeph();
     private final Map<String, Instant> created = new HashMap<>();
 
-    Ceph(Path directory, InstantSource clock) throws StorageSystemException {
+    Ceph(Path directory, InstantSource clock) throws StorageException {
       super(directory, clock);
       createVolume(open());
     }
 
     @Override
-    StorageSystem open() throws StorageSystemException {
+    StorageSystem open() throws StorageException {
       return new CreationTimeRecorder(
           CephDriver.openOnHost(
               ceph, "host", Map.of(), state(), clock, VolumeFileSystemInspector.NONE),
@@ -281,7 +281,7 @@ abstract class SimulatedStorage implements Closeable {
     }
 
     @Override
-    StorageSystem open() throws StorageSystemException {
+    StorageSystem open() throws StorageException {
       var options = Map.of("credentials", cluster.credentials().toString());
       return new CreationTimeRecorder(
           new ClusterDriver().open("host", options, state(), clock), clock, created);

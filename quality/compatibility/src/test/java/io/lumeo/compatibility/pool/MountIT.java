@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
@@ -59,7 +58,7 @@ class MountIT {
   }
 
   @AfterEach
-  void leaveNothing() throws IOException, StorageSystemException {
+  void leaveNothing() throws IOException {
     lumeo.umountAll();
     var pool =
         new DirectoryPoolStorageSystem(

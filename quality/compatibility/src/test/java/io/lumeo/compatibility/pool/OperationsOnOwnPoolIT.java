@@ -2,13 +2,13 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -44,7 +44,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
   }
 
   @Test
-  void aPlanThatWasCutIsFoundAndFinished() throws StorageSystemException {
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageException {
     expectACutPlanIsFoundAndFinished(((InProcess) place()).dyingHalfway());
   }
 
@@ -110,7 +110,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     }
 
     @Override
-    public boolean holds(String uuid, String name) throws IOException, StorageSystemException {
+    public boolean holds(String uuid, String name) throws IOException {
       var volume = system().inventory().volume(uuid).orElseThrow();
       try (var device = volumes.open(volume.name())) {
         var one = MemorySegment.ofArray(new byte[1]);

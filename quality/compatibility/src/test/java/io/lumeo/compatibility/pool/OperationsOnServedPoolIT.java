@@ -2,6 +2,7 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUpProcess;
@@ -11,7 +12,6 @@ import io.lumeo.server.InProcessCli;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.local.NbdVolumeInspector;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
@@ -97,7 +97,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     }
 
     @Override
-    public boolean holds(String uuid, String name) throws StorageSystemException {
+    public boolean holds(String uuid, String name) throws StorageException {
       var volume = system().inventory().volume(uuid).orElseThrow();
       lumeo.mount(volume.name(), points.resolve("look"));
       try {

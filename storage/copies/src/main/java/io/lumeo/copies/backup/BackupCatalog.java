@@ -1,5 +1,6 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -8,8 +9,6 @@ import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.StateFileWriter;
 import io.lumeo.storage.plan.StateFingerprint;
@@ -153,15 +152,15 @@ public final class BackupCatalog {
   /// `config` file.
   ///
   /// @return empty if the store has no repository
-  /// @throws StorageSystemException if the store is inaccessible
-  public static Optional<String> idOf(ObjectStore store) throws StorageSystemException {
+  /// @throws StorageException if the store is inaccessible
+  public static Optional<String> idOf(ObjectStore store) throws StorageException {
     return store.getRange("config", 0, 4096).map(config -> ResticId.of(config).toString());
   }
 
   /// Reads the catalog. It is empty if there is none that the caller can read.
   ///
-  /// @throws StorageSystemException if the read fails
-  public Contents read() throws StorageSystemException {
+  /// @throws StorageException if the read fails
+  public Contents read() throws StorageException {
     if (!Files.isReadable(directory.resolve(FILE))) {
       return empty();
     }
@@ -180,20 +179,20 @@ public final class BackupCatalog {
           "ignoring the damaged file %s: %s".formatted(directory.resolve(FILE), e.getMessage()));
       return empty();
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read " + directory.resolve(FILE), e);
+      throw StorageException.withContext("read " + directory.resolve(FILE), e);
     }
   }
 
   /// Checks that a store has a repository that was used there before, if any was.
   ///
   /// @return its ID; empty if the store has no repository, and never had one
-  /// @throws StorageSystemException.NotFound if the repository is missing
-  /// @throws StorageSystemException.Refused if the store has another one
-  public Optional<String> requireExpected(ObjectStore store) throws StorageSystemException {
+  /// @throws StorageException.NotFound if the repository is missing
+  /// @throws StorageException.Refused if the store has another one
+  public Optional<String> requireExpected(ObjectStore store) throws StorageException {
     var expected = read().destinations.get(store.name());
     var found = idOf(store);
     if (expected != null && found.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "the repository %s is missing".formatted(store.name()),
           RemedyAction.CREATE_REPOSITORY
               .of()
@@ -201,7 +200,7 @@ public final class BackupCatalog {
                   "check that its disk is mounted; if it is lost, create a new one with '{command} ADDRESS', without a name"));
     }
     if (expected != null && !expected.contains(found.orElseThrow())) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "%s is not the repository that earlier backups went to".formatted(store.name()),
           RemedyAction.TRUST_REPOSITORY
               .of(store.name())
@@ -213,8 +212,8 @@ public final class BackupCatalog {
 
   /// Expects a repository or pool at an address, in addition to earlier ones: disks may rotate.
   ///
-  /// @throws StorageSystemException if the catalog cannot be read
-  public void remember(String address, String id) throws StorageSystemException {
+  /// @throws StorageException if the catalog cannot be read
+  public void remember(String address, String id) throws StorageException {
     edit(contents -> {
       var ids = new TreeSet<>(contents.destinations.getOrDefault(address, new TreeSet<>()));
       ids.add(id);
@@ -229,10 +228,10 @@ public final class BackupCatalog {
   /// @param present the backups in the repository
   /// @param predecessors backups of other writers that are known to have earlier states of the same
   ///   data
-  /// @throws StorageSystemException if the catalog cannot be read
+  /// @throws StorageException if the catalog cannot be read
   public BackupVersion begin(
       String subject, Collection<BackupVersion> present, Collection<BackupVersion> predecessors)
-      throws StorageSystemException {
+      throws StorageException {
     var after =
         updateOrWarn(before -> {
           // An exact clone uses this writer's ID, or the directory was rolled back.
@@ -259,8 +258,8 @@ public final class BackupCatalog {
   /// Continues the history of backups, without the right to delete them. It becomes a new writer,
   /// because a recovered volume keeps its UUID but restarts its [sequence][VolumeBackup#sequence].
   ///
-  /// @throws StorageSystemException if the catalog cannot be saved
-  public void inherit(Collection<BackupVersion> backups) throws StorageSystemException {
+  /// @throws StorageException if the catalog cannot be saved
+  public void inherit(Collection<BackupVersion> backups) throws StorageException {
     update(contents -> {
       backups.forEach(contents::follow);
       backups.forEach(backup -> contents.inherited.add(backup.nonce()));
@@ -270,8 +269,8 @@ public final class BackupCatalog {
 
   /// Continues the history of backups, and lets retention delete them.
   ///
-  /// @throws StorageSystemException if the catalog cannot be saved
-  public void adopt(Collection<BackupVersion> backups) throws StorageSystemException {
+  /// @throws StorageException if the catalog cannot be saved
+  public void adopt(Collection<BackupVersion> backups) throws StorageException {
     update(contents -> {
       backups.forEach(contents::follow);
       backups.forEach(backup -> contents.owned.putIfAbsent(backup.nonce(), "adopted"));
@@ -281,8 +280,8 @@ public final class BackupCatalog {
 
   /// Records a rehearsal or an adoption.
   ///
-  /// @throws StorageSystemException if the catalog cannot be saved
-  public void updatePending(UnaryOperator<PendingAdoption> change) throws StorageSystemException {
+  /// @throws StorageException if the catalog cannot be saved
+  public void updatePending(UnaryOperator<PendingAdoption> change) throws StorageException {
     update(contents ->
         contents.copy(contents.fingerprint, contents.writer, change.apply(contents.pending())));
   }
@@ -290,8 +289,8 @@ public final class BackupCatalog {
   /// Drops the records of deleted backups.
   ///
   /// @param backups by ID
-  /// @throws StorageSystemException if the catalog cannot be read
-  public void forget(Map<String, BackupVersion> backups) throws StorageSystemException {
+  /// @throws StorageException if the catalog cannot be read
+  public void forget(Map<String, BackupVersion> backups) throws StorageException {
     edit(contents ->
         backups.forEach((id, version) -> {
           contents.owned.remove(version.nonce());
@@ -303,8 +302,8 @@ public final class BackupCatalog {
   /// Changes the contents in place. Writes nothing if they stay the same.
   ///
   /// @param change may be called more than once
-  /// @throws StorageSystemException if the catalog cannot be read
-  public void edit(Consumer<Contents> change) throws StorageSystemException {
+  /// @throws StorageException if the catalog cannot be read
+  public void edit(Consumer<Contents> change) throws StorageException {
     var before = read();
     var after = before.copy(before.fingerprint, before.writer, before.adoption);
     change.accept(after);
@@ -316,23 +315,23 @@ public final class BackupCatalog {
     }
   }
 
-  private Contents updateOrWarn(UnaryOperator<Contents> change) throws StorageSystemException {
+  private Contents updateOrWarn(UnaryOperator<Contents> change) throws StorageException {
     try {
       return update(change);
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       warnings.accept("the backup catalog was not updated: " + failure.getMessage());
       return change.apply(read());
     }
   }
 
-  private Contents update(UnaryOperator<Contents> change) throws StorageSystemException {
+  private Contents update(UnaryOperator<Contents> change) throws StorageException {
     try (var _ = new PoolLockManager(directory).acquire("backup-catalog", "the backup catalog")) {
       var changed = change.apply(read());
       var contents = changed.copy(StateFingerprint.of(directory), changed.writer, changed.adoption);
       StateFileWriter.writePrivate(directory.resolve(FILE), Json.write(contents));
       return contents;
     } catch (IOException e) {
-      throw IoExceptionMapper.map("write " + directory.resolve(FILE), e);
+      throw StorageException.withContext("write " + directory.resolve(FILE), e);
     }
   }
 

@@ -4,10 +4,9 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -129,8 +128,8 @@ public final class BackupDevice implements BlockDevice {
       cache.read(cacheOffset + within, target);
     } catch (Damaged e) {
       throw new StorageException.Damaged(e.getMessage(), e);
-    } catch (StorageSystemException e) {
-      throw new StorageException.Failed(e.getMessage(), e);
+    } catch (StorageException e) {
+      throw new StorageException.Unavailable(e.getMessage(), e);
     } finally {
       line.lock.unlock();
     }
@@ -138,7 +137,8 @@ public final class BackupDevice implements BlockDevice {
 
   private void check(long offset, long lengthBytes) throws StorageException {
     if (closed) {
-      throw new StorageException.Failed("backup %s is closed".formatted(image.backup().name()));
+      throw new StorageException.Unavailable(
+          "backup %s is closed".formatted(image.backup().name()));
     }
     checkRange(offset, lengthBytes);
   }

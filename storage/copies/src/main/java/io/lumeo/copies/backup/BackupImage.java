@@ -1,5 +1,7 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -11,8 +13,6 @@ import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
 
@@ -38,7 +38,7 @@ public final class BackupImage {
   /// @throws Damaged if the list is missing or damaged
   public static BackupImage open(
       ResticRepository repository, VolumeBackup backup, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return open(BlobReader.open(repository, progress), backup);
   }
 
@@ -47,7 +47,7 @@ public final class BackupImage {
   /// @throws Damaged if the list is missing or damaged
   public static BackupImage openForSalvage(
       ResticRepository repository, VolumeBackup backup, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var blobs = BlobReader.open(repository, progress);
     try {
       return open(blobs, backup);
@@ -83,8 +83,7 @@ public final class BackupImage {
   /// Reads the backup's list of blobs.
   ///
   /// @throws Damaged if it is missing or damaged
-  public static BackupImage open(BlobReader blobs, VolumeBackup backup)
-      throws StorageSystemException {
+  public static BackupImage open(BlobReader blobs, VolumeBackup backup) throws StorageException {
     ImageLayout.of(backup.sizeBytes()).requireHeap();
     try {
       var files = blobs.readTree(ResticId.parse(backup.tree()).orElseThrow());
@@ -126,7 +125,7 @@ public final class BackupImage {
   }
 
   /// Downloads and verifies a slot.
-  byte[] read(int slot) throws StorageSystemException {
+  byte[] read(int slot) throws StorageException {
     try {
       var content = blobs.readData(table.get(slot));
       if (content.length != layout().lengthBytes(slot)) {
@@ -141,8 +140,8 @@ public final class BackupImage {
 
   /// Downloads and verifies a range. Beyond the end of the image it has zeroes.
   ///
-  /// @throws StorageSystemException if the data is damaged or inaccessible
-  public byte[] read(VolumeRange range) throws StorageSystemException {
+  /// @throws StorageException if the data is damaged or inaccessible
+  public byte[] read(VolumeRange range) throws StorageException {
     var bytes = new byte[Math.toIntExact(range.lengthBytes())];
     for (long at = range.offset(); at < Math.min(range.end(), layout().sizeBytes()); ) {
       int slot = layout().slotAt(at);

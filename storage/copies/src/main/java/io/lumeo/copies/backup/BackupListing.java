@@ -1,14 +1,14 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ResticSnapshot;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -34,8 +34,8 @@ public record BackupListing(
 
   /// Lists the snapshots in a repository.
   ///
-  /// @throws StorageSystemException if the repository is inaccessible
-  public static BackupListing read(ResticRepository repository) throws StorageSystemException {
+  /// @throws StorageException if the repository is inaccessible
+  public static BackupListing read(ResticRepository repository) throws StorageException {
     var listing = repository.snapshots();
     return new BackupListing(
         repository.name(),
@@ -64,7 +64,7 @@ public record BackupListing(
   /// @throws Refused if several match, as when different volumes have had the name, or if the
   ///   answer depends on a wrong clock
   /// @throws Damaged if it may be among the unreadable ones
-  public VolumeBackup find(String name) throws StorageSystemException {
+  public VolumeBackup find(String name) throws StorageException {
     var found =
         backups.stream()
             .filter(backup ->

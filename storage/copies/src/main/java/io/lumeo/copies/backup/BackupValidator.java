@@ -1,10 +1,10 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.RepositoryChecker;
 import io.lumeo.copies.restic.ResticSnapshot;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import org.jspecify.annotations.Nullable;
 
 /// Opens backups as a restore does, and checks the lengths of their blobs. Not thread-safe.
@@ -13,7 +13,7 @@ final class BackupValidator implements RepositoryChecker.SnapshotValidator {
   private @Nullable SlotTable previous;
 
   @Override
-  public void validate(ResticSnapshot snapshot, BlobReader blobs) throws StorageSystemException {
+  public void validate(ResticSnapshot snapshot, BlobReader blobs) throws StorageException {
     var backup = VolumeBackup.of(snapshot);
     if (backup.isEmpty()) {
       if (snapshot

@@ -3,9 +3,9 @@ package io.lumeo.copies.backup;
 import static io.lumeo.common.text.UnitFormat.SECTOR_BYTES;
 import static io.lumeo.storage.content.MappedRange.UNIT_BYTES;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
@@ -60,7 +60,7 @@ final class DamageTracker {
   }
 
   /// The pool's present volumes and snapshots.
-  List<Volume> volumes() throws StorageSystemException {
+  List<Volume> volumes() throws StorageException {
     return system.basicInventory().volumes().stream()
         .filter(volume -> volume.pool().equals(pool) && !volume.isIncompleteCopy())
         .toList();
@@ -79,7 +79,7 @@ final class DamageTracker {
   /// Marks every volume that has the damage of a snapshot's blocks.
   ///
   /// @param blocks in ascending order
-  void locate(Volume snapshot, List<DamagedBlock> blocks) throws StorageSystemException {
+  void locate(Volume snapshot, List<DamagedBlock> blocks) throws StorageException {
     var ranges = blocks.stream().map(DamagedBlock::range).toList();
     var positions = positions(snapshot, ranges);
     var present = sectors(snapshot, ranges);
@@ -90,7 +90,7 @@ final class DamageTracker {
         if (visited.add(volume.uuid())) {
           try {
             add(volume, find(volume, snapshot, blocks, positions, present), blocks);
-          } catch (StorageSystemException.NotFound | StorageSystemException.Unsupported _) {
+          } catch (StorageException.NotFound | StorageException.Unsupported _) {
             // It was deleted, or has an external origin and thus no relative with a backup.
           }
         }
@@ -99,7 +99,7 @@ final class DamageTracker {
   }
 
   /// Reads the marked ranges again, and removes the marks of damage that is gone.
-  void recheck() throws StorageSystemException {
+  void recheck() throws StorageException {
     for (var volume : volumes()) {
       var marks = marks(volume);
       marks.removeIf(mark -> mark.range().offset() >= volume.sizeBytes());
@@ -117,7 +117,7 @@ final class DamageTracker {
             }
           }
         }
-      } catch (StorageSystemException.NotFound _) {
+      } catch (StorageException.NotFound _) {
         continue; // deleted meanwhile
       }
       remember(volume);
@@ -133,7 +133,7 @@ final class DamageTracker {
   /// Removes all marks.
   ///
   /// @param differing the UUIDs of the snapshots that differ from their backups
-  void accept(Set<String> differing) throws StorageSystemException {
+  void accept(Set<String> differing) throws StorageException {
     for (var volume : volumes()) {
       marks(volume).clear();
       store(
@@ -148,7 +148,7 @@ final class DamageTracker {
 
   /// Removes ranges from the damage that the pool has recorded.
   void resolve(Volume volume, List<VolumeRange> ranges, boolean includesUnreadable)
-      throws StorageSystemException {
+      throws StorageException {
     if (!ranges.isEmpty()) {
       applier.applyOrThrow(
           system, new Change.ResolveDamage(volume.uuid(), ranges, includesUnreadable));
@@ -157,7 +157,7 @@ final class DamageTracker {
   }
 
   /// Adds the damage that the pool has recorded to the [#affected] volumes.
-  void addRecorded() throws StorageSystemException {
+  void addRecorded() throws StorageException {
     volumes().stream()
         .filter(volume -> !VolumeDamage.of(volume).isEmpty())
         .forEach(volume ->
@@ -165,7 +165,7 @@ final class DamageTracker {
                 volume.uuid(), VolumeDamage.ranges(VolumeDamage.of(volume)), VolumeRange::union));
   }
 
-  List<ScrubReport.AffectedVolume> affected() throws StorageSystemException {
+  List<ScrubReport.AffectedVolume> affected() throws StorageException {
     if (seen.isEmpty()) {
       return List.of();
     }
@@ -190,8 +190,7 @@ final class DamageTracker {
 
   /// Reads the units in which the ranges begin, and returns their sectors' checksums by the unit's
   /// offset.
-  Map<Long, List<String>> sectors(Volume volume, List<VolumeRange> ranges)
-      throws StorageSystemException {
+  Map<Long, List<String>> sectors(Volume volume, List<VolumeRange> ranges) throws StorageException {
     var units =
         ranges.stream()
             .mapToLong(DamageTracker::unitOf)
@@ -219,7 +218,7 @@ final class DamageTracker {
       List<DamagedBlock> blocks,
       Map<Long, Long> positions,
       Map<Long, List<String>> present)
-      throws StorageSystemException {
+      throws StorageException {
     var own = positions(volume, blocks.stream().map(DamagedBlock::range).toList());
     var found = new ArrayList<DamageMark>();
     var unshared = new ArrayList<DamagedBlock>();
@@ -256,7 +255,7 @@ final class DamageTracker {
 
   /// The position in the pool's data of each unit that the volume maps, by the unit's offset.
   private Map<Long, Long> positions(Volume volume, List<VolumeRange> units)
-      throws StorageSystemException {
+      throws StorageException {
     var offsets =
         units.stream().map(VolumeRange::offset).collect(Collectors.toCollection(TreeSet::new));
     var positions = new HashMap<Long, Long>();
@@ -273,7 +272,7 @@ final class DamageTracker {
 
   /// The new marks replace earlier ones of the same damage.
   private void add(Volume volume, List<DamageMark> found, List<DamagedBlock> blocks)
-      throws StorageSystemException {
+      throws StorageException {
     var examined =
         DamageMark.ranges(
             blocks.stream()
@@ -291,7 +290,7 @@ final class DamageTracker {
   }
 
   /// Removes the approximate marks in ranges whose damage has now been located exactly.
-  void dropApproximate(List<VolumeRange> ranges) throws StorageSystemException {
+  void dropApproximate(List<VolumeRange> ranges) throws StorageException {
     for (var volume : volumes()) {
       if (marks(volume)
           .removeIf(mark ->
@@ -310,7 +309,7 @@ final class DamageTracker {
   }
 
   /// A pool that cannot store tags, such as a read-only one, is still scrubbed.
-  private void store(Volume volume, List<String> otherTags) throws StorageSystemException {
+  private void store(Volume volume, List<String> otherTags) throws StorageException {
     var add =
         marks(volume).stream()
             .limit(MAX_MARKS)
@@ -337,9 +336,9 @@ final class DamageTracker {
     if (!add.isEmpty() || !remove.isEmpty()) {
       try {
         applier.applyOrThrow(system, new Change.SetTags(volume.uuid(), add, remove));
-      } catch (StorageSystemException.Refused
-          | StorageSystemException.OutOfSpace
-          | StorageSystemException.CommandFailed failure) {
+      } catch (StorageException.Refused
+          | StorageException.OutOfSpace
+          | StorageException.CommandFailed failure) {
         errors.accept(
             "cannot record the state of %s: %s".formatted(volume.name(), failure.getMessage()));
       }

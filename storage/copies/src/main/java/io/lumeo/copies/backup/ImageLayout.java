@@ -1,7 +1,7 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.JobMemory;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;

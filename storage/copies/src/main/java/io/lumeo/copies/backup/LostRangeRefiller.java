@@ -1,9 +1,9 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
@@ -38,7 +38,7 @@ record LostRangeRefiller(
   /// In Base64, this fits into one request to a server. A request has at least one block.
   private static final int REQUEST_BYTES = 128 << 10;
 
-  void run() throws StorageSystemException {
+  void run() throws StorageException {
     // The snapshots with backups are the proof for the others, so they are repaired last.
     var damaged =
         scrubber.tracker.volumes().stream()
@@ -51,11 +51,11 @@ record LostRangeRefiller(
           if (loss.lostWith() != null) {
             repair(volume, loss, damaged);
           }
-        } catch (StorageSystemException.Damaged
-            | StorageSystemException.Refused
-            | StorageSystemException.OutOfSpace failure) {
+        } catch (StorageException.Damaged
+            | StorageException.Refused
+            | StorageException.OutOfSpace failure) {
           scrubber.errors.add(failure.getMessage());
-          if (blockBytes > REQUEST_BYTES && failure instanceof StorageSystemException.Refused) {
+          if (blockBytes > REQUEST_BYTES && failure instanceof StorageException.Refused) {
             scrubber.errors.add(
                 "a server cannot refill blocks larger than 128 KiB; if one serves the pool, stop it and repair again");
           }
@@ -66,7 +66,7 @@ record LostRangeRefiller(
   }
 
   private void repair(Volume volume, VolumeDamage loss, List<Volume> damaged)
-      throws StorageSystemException {
+      throws StorageException {
     var rest = List.of(loss.range());
     for (var witness : damaged) {
       var common =
@@ -99,8 +99,7 @@ record LostRangeRefiller(
 
   /// Returns the blocks that differ from the backup's data afterwards.
   private List<VolumeRange> refill(
-      Volume volume, List<VolumeRange> ranges, PoolScrubber.Source source)
-      throws StorageSystemException {
+      Volume volume, List<VolumeRange> ranges, PoolScrubber.Source source) throws StorageException {
     var image = BackupImage.open(source.blobs(), source.backup());
     var withData =
         new SnapshotDelta(image.layout().rangesOf(image.table().dataSlots()), List.of())
@@ -114,7 +113,7 @@ record LostRangeRefiller(
     int done = 0;
     for (var part : parts) {
       if (progress.isCancelled()) {
-        throw new StorageSystemException.Cancelled("the repair was stopped");
+        throw new StorageException.Cancelled("the repair was stopped");
       }
       var data = image.read(part);
       var _ =

@@ -1,7 +1,7 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -33,10 +33,10 @@ public record PendingAdoption(boolean isCopy, List<String> policies, List<String
 
   /// Checks that a policy may use its repositories and the systems of its copies.
   ///
-  /// @throws StorageSystemException.Refused if it belongs to a rehearsal
-  public void checkPolicy(String id) throws StorageSystemException.Refused {
+  /// @throws StorageException.Refused if it belongs to a rehearsal
+  public void checkPolicy(String id) throws StorageException.Refused {
     if (policies.contains(id)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "policy '%s' was recovered as a rehearsal, so it makes no backups or copies"
               .formatted(id),
           RemedyAction.ADOPT_POLICY
@@ -47,10 +47,10 @@ public record PendingAdoption(boolean isCopy, List<String> policies, List<String
 
   /// Checks that a volume may change the backups of its original.
   ///
-  /// @throws StorageSystemException.Refused if it belongs to a rehearsal
-  public void checkVolume(String history) throws StorageSystemException.Refused {
+  /// @throws StorageException.Refused if it belongs to a rehearsal
+  public void checkVolume(String history) throws StorageException.Refused {
     if (histories.contains(history)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "the volume was recovered as a rehearsal, so it does not change the backups of its original; if that is gone, repeat the recovery with --adopt");
     }
   }

@@ -2,6 +2,7 @@ package io.lumeo.copies.backup;
 
 import static io.lumeo.storage.content.MappedRange.UNIT_BYTES;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.objects.RateLimiter;
@@ -10,7 +11,6 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ public final class PoolScrubber {
   }
 
   /// @param limiter limits the reads from the pool
-  /// @throws StorageSystemException.Unsupported if the pool does not support the mode
+  /// @throws StorageException.Unsupported if the pool does not support the mode
   public PoolScrubber(
       StorageSystem system,
       Pool pool,
@@ -59,7 +59,7 @@ public final class PoolScrubber {
       SnapshotCopier.ChangeApplier applier,
       RateLimiter limiter,
       ProgressMonitor progress)
-      throws StorageSystemException.Unsupported {
+      throws StorageException.Unsupported {
     checkSupported(pool, mode);
     this.system = system;
     this.pool = pool;
@@ -71,16 +71,15 @@ public final class PoolScrubber {
 
   /// Checks that a pool can be scrubbed in a mode.
   ///
-  /// @throws StorageSystemException.Unsupported if not
-  public static void checkSupported(Pool pool, ScrubMode mode)
-      throws StorageSystemException.Unsupported {
+  /// @throws StorageException.Unsupported if not
+  public static void checkSupported(Pool pool, ScrubMode mode) throws StorageException.Unsupported {
     if (!pool.supports(StorageCapability.SCRUB)) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "cannot scrub %s: only Lumeo pools and LVM thin pools are compared with their backups; LumeoFS and Ceph scrub their data themselves"
               .formatted(pool.name()));
     }
     if (mode.repairs() && !pool.supports(StorageCapability.REPAIR_DATA)) {
-      throw new StorageSystemException.Unsupported(
+      throw new StorageException.Unsupported(
           "cannot repair %s: only Lumeo pools can rewrite a shared block; scrub it without repairing, and restore the damaged volumes from a backup"
               .formatted(pool.name()));
     }
@@ -89,9 +88,9 @@ public final class PoolScrubber {
   /// Runs the scrub. A repository or backup that cannot be read is reported and skipped.
   ///
   /// @param unavailable why other repositories could not be opened
-  /// @throws StorageSystemException if the pool is inaccessible, or the scrub is stopped
+  /// @throws StorageException if the pool is inaccessible, or the scrub is stopped
   public ScrubReport run(List<ResticRepository> repositories, List<String> unavailable)
-      throws StorageSystemException {
+      throws StorageException {
     scrubber.errors.addAll(unavailable);
     var tracker = scrubber.tracker;
     tracker.recheck();
@@ -144,7 +143,7 @@ public final class PoolScrubber {
   }
 
   /// Data without a checksum can still turn out to be unreadable.
-  private void readUncovered() throws StorageSystemException {
+  private void readUncovered() throws StorageException {
     var read = (BitSet) covered.clone();
     long doneBytes = (long) read.cardinality() * UNIT_BYTES;
     for (var volume : scrubber.tracker.volumes()) {
@@ -183,14 +182,14 @@ public final class PoolScrubber {
               doneBytes,
               Math.max(doneBytes, pool.data().usedBytes()));
         }
-      } catch (StorageSystemException.NotFound | StorageSystemException.Unsupported _) {
+      } catch (StorageException.NotFound | StorageException.Unsupported _) {
         // It was deleted, or its system cannot list its mappings.
       }
     }
   }
 
   private List<Source> sources(List<ResticRepository> repositories)
-      throws StorageSystemException.Cancelled {
+      throws StorageException.Cancelled {
     var sources = new ArrayList<Source>();
     for (var repository : repositories) {
       try {
@@ -198,9 +197,9 @@ public final class PoolScrubber {
         scrubber.errors.addAll(listing.unreadable().values());
         var blobs = BlobReader.open(repository, progress);
         listing.backups().forEach(backup -> sources.add(new Source(backup, blobs)));
-      } catch (StorageSystemException.Cancelled stopped) {
+      } catch (StorageException.Cancelled stopped) {
         throw stopped;
-      } catch (StorageSystemException failure) {
+      } catch (StorageException failure) {
         scrubber.errors.add(failure.getMessage());
       }
     }
@@ -208,18 +207,18 @@ public final class PoolScrubber {
     return sources;
   }
 
-  private void scrub(Volume snapshot, Source source) throws StorageSystemException {
+  private void scrub(Volume snapshot, Source source) throws StorageException {
     try {
       scrub(snapshot, BackupImage.open(source.blobs(), source.backup()));
       compared.add(snapshot.uuid());
-    } catch (StorageSystemException.NotFound _) {
+    } catch (StorageException.NotFound _) {
       // Retention has deleted the snapshot meanwhile.
-    } catch (StorageSystemException.Damaged failure) {
+    } catch (StorageException.Damaged failure) {
       scrubber.errors.add(failure.getMessage());
     }
   }
 
-  private void scrub(Volume snapshot, BackupImage image) throws StorageSystemException {
+  private void scrub(Volume snapshot, BackupImage image) throws StorageException {
     var table = image.table();
     var unmapped = table.dataSlots();
     var slots = new BitSet();
@@ -272,7 +271,7 @@ public final class PoolScrubber {
   }
 
   private void forEachUnit(Volume snapshot, BackupImage image, UnitVisitor visitor)
-      throws StorageSystemException {
+      throws StorageException {
     var layout = image.layout();
     system.mappings(
         snapshot.uuid(),
@@ -290,7 +289,7 @@ public final class PoolScrubber {
 
   /// The snapshot in which the damage was found may be gone, so this tries every backup of the
   /// damaged volumes and their ancestors.
-  private void repairCopies(List<Source> sources) throws StorageSystemException {
+  private void repairCopies(List<Source> sources) throws StorageException {
     var tracker = scrubber.tracker;
     var inventory = system.basicInventory();
     for (var volume : tracker.volumes()) {
@@ -305,7 +304,7 @@ public final class PoolScrubber {
             && (lineage.contains(backup.volumeUuid()) || lineage.contains(backup.snapshotUuid()))) {
           try {
             scrubber.repairCopies(volume, BackupImage.open(source.blobs(), backup));
-          } catch (StorageSystemException.Damaged failure) {
+          } catch (StorageException.Damaged failure) {
             scrubber.errors.add(failure.getMessage());
           }
           tracker.recheck();

@@ -1,5 +1,6 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -10,7 +11,6 @@ import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.ByteArrayOutputStream;
@@ -110,9 +110,9 @@ public record RecoveryManifest(
 
   /// Reads the manifest of a backup; empty if it has none.
   ///
-  /// @throws StorageSystemException.Damaged if it is damaged
+  /// @throws StorageException.Damaged if it is damaged
   public static Optional<RecoveryManifest> read(BlobReader blobs, VolumeBackup backup)
-      throws StorageSystemException {
+      throws StorageException {
     for (var file : blobs.readTree(ResticId.parse(backup.tree()).orElseThrow())) {
       if (file.name().equals(FILE)) {
         var json = new ByteArrayOutputStream();
@@ -124,7 +124,7 @@ public record RecoveryManifest(
               JsonRecordMapper.fromStoredTree(
                   Json.read("it", json.toByteArray()), RecoveryManifest.class));
         } catch (InvalidJsonException e) {
-          throw new StorageSystemException.Damaged(
+          throw new StorageException.Damaged(
               "the %s of backup %s is not valid: %s"
                   .formatted(
                       FILE, backup.name(), HumanFormat.sanitize(String.valueOf(e.getMessage()))));
@@ -134,7 +134,7 @@ public record RecoveryManifest(
     return Optional.empty();
   }
 
-  TreeNode save(SnapshotWriter writer) throws StorageSystemException {
+  TreeNode save(SnapshotWriter writer) throws StorageException {
     var json = Json.write(this);
     var blobs = new ArrayList<ResticId>();
     for (int offset = 0; offset < json.length; offset += ImageLayout.MAX_BLOB_BYTES) {

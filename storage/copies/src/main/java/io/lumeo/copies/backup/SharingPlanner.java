@@ -1,7 +1,7 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.restic.BlobReader;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -43,8 +43,8 @@ public final class SharingPlanner {
   ///
   /// @param family equal for volumes that are known to be related. They may share most blocks of a
   ///   pool without having one equal slot
-  /// @throws StorageSystemException if the repository is inaccessible
-  public Sharing add(VolumeBackup backup, String family) throws StorageSystemException {
+  /// @throws StorageException if the repository is inaccessible
+  public Sharing add(VolumeBackup backup, String family) throws StorageException {
     try {
       var table = BackupImage.open(blobs, backup).table();
       var sketch = new Sketch(backup, family, hashes(table));
@@ -64,7 +64,7 @@ public final class SharingPlanner {
             .forEach(own::clear);
       }
       return new Sharing(base, VolumeRange.totalBytes(table.layout().rangesOf(own)));
-    } catch (StorageSystemException.Damaged _) {
+    } catch (StorageException.Damaged _) {
       return new Sharing(Optional.empty(), backup.dataBytes()); // its restore reports the damage
     }
   }

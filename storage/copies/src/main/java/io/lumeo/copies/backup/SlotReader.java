@@ -1,6 +1,6 @@
 package io.lumeo.copies.backup;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.content.ReadAhead;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -18,12 +18,12 @@ final class SlotReader {
 
   /// Receives each slot that overlaps a range, in ascending order.
   interface SlotConsumer {
-    void accept(int slot, byte[] content) throws StorageSystemException;
+    void accept(int slot, byte[] content) throws StorageException;
   }
 
   /// Opens some of the ranges.
   interface RangeOpener {
-    VolumeRangeChannel open(List<VolumeRange> ranges) throws StorageSystemException;
+    VolumeRangeChannel open(List<VolumeRange> ranges) throws StorageException;
   }
 
   private SlotReader(ImageLayout layout, SlotConsumer consumer) {
@@ -39,7 +39,7 @@ final class SlotReader {
       ImageLayout layout,
       LongConsumer onProgress,
       SlotConsumer consumer)
-      throws StorageSystemException {
+      throws StorageException {
     var reader = new SlotReader(layout, consumer);
     long done = 0;
     for (var batch : VolumeRange.batches(ranges)) {
@@ -62,7 +62,7 @@ final class SlotReader {
   }
 
   /// Copies up to the end of the buffer, the range or the slot, and returns the length.
-  private int copy(ByteBuffer buffer, long offset, long end) throws StorageSystemException {
+  private int copy(ByteBuffer buffer, long offset, long end) throws StorageException {
     moveTo(layout.slotAt(offset));
     int within = (int) (offset - layout.offset(slot));
     int length =
@@ -71,7 +71,7 @@ final class SlotReader {
     return length;
   }
 
-  private void moveTo(int next) throws StorageSystemException {
+  private void moveTo(int next) throws StorageException {
     if (next != slot) {
       if (slot >= 0) {
         consumer.accept(slot, content);

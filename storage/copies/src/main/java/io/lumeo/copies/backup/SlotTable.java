@@ -1,8 +1,8 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticIdList;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.JobMemory;
 import java.util.AbstractList;
 import java.util.BitSet;
@@ -26,7 +26,7 @@ final class SlotTable {
   private final ResticIdList ids = new ResticIdList();
 
   /// Creates a table of holes.
-  SlotTable(ImageLayout layout) throws StorageSystemException {
+  SlotTable(ImageLayout layout) throws StorageException {
     this.layout = layout;
     hole = ResticId.of(new byte[layout.blobBytes()]);
     lastHole = ResticId.of(new byte[layout.lengthBytes(layout.slots() - 1)]);
@@ -39,7 +39,7 @@ final class SlotTable {
 
   /// Empty if the list does not have the layout's number of slots.
   static Optional<SlotTable> fromContent(ImageLayout layout, List<ResticId> content)
-      throws StorageSystemException {
+      throws StorageException {
     if (content.size() < layout.slots()) {
       return Optional.empty();
     }

@@ -2,6 +2,9 @@ package io.lumeo.copies.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
@@ -14,9 +17,6 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.VolumeDamage;
@@ -131,9 +131,9 @@ public final class SnapshotDownloader {
   /// Restores the snapshot, unless the pool has it.
   ///
   /// @param name its name, unless a resumed download already has another
-  /// @throws StorageSystemException.OutOfSpace if it does not fit; thrown before the pool is full
+  /// @throws StorageException.OutOfSpace if it does not fit; thrown before the pool is full
   public SnapshotCopyResult download(String name, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     var damage = scrubInstances(applier);
     var result = restore(name, applier);
     return new SnapshotCopyResult(
@@ -147,7 +147,7 @@ public final class SnapshotDownloader {
 
   /// Compares the pool's own instances of the snapshot with the backup, and describes their damage.
   private List<String> scrubInstances(SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     var warnings = new LinkedHashSet<String>();
     for (var present : relatives) {
       if (pool.supports(StorageCapability.SCRUB)
@@ -163,7 +163,7 @@ public final class SnapshotDownloader {
   }
 
   private SnapshotCopyResult restore(String name, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     for (var present : relatives) {
       if (isComplete(present)
           && isInstance(present)
@@ -234,9 +234,9 @@ public final class SnapshotDownloader {
 
   /// Like [#download], but leaves out the data that is damaged in the repository.
   ///
-  /// @throws StorageSystemException if the repository as a whole or the target fails
+  /// @throws StorageException if the repository as a whole or the target fails
   public RestoredSnapshot salvage(String name, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     isSalvaging = true;
     try {
       return new RestoredSnapshot(download(name, applier), layout.rangesOf(lostSlots));
@@ -251,9 +251,9 @@ public final class SnapshotDownloader {
   /// @param name of the temporary volume
   /// @param tag marks it, so that the caller can find it after a crash
   /// @return the bytes downloaded
-  /// @throws StorageSystemException if the restore fails
+  /// @throws StorageException if the restore fails
   public long rehearse(String name, String tag, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     var slots = image.table().dataSlots();
     targetSpace.check(layout.rangesOf(slots));
     // Without the source's UUIDs, no copy or policy takes it for one of the volume's snapshots.
@@ -280,25 +280,25 @@ public final class SnapshotDownloader {
 
   /// The sector sizes of the backup and of the target pool.
   ///
-  /// @throws StorageSystemException if the target cannot be queried
-  public SectorSizes sectorSizes() throws StorageSystemException {
+  /// @throws StorageException if the target cannot be queried
+  public SectorSizes sectorSizes() throws StorageException {
     return new SectorSizes(image.sectorBytes(), target.sectorBytes(pool.uuid()));
   }
 
   private interface Cleanup extends AutoCloseable {
     @Override
-    void close() throws StorageSystemException;
+    void close() throws StorageException;
   }
 
   private interface Transfer {
-    long run() throws StorageSystemException;
+    long run() throws StorageException;
   }
 
   private long fill(String copy, SnapshotCopier.ChangeApplier applier, Transfer transfer)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return transfer.run();
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       targetSpace.cleanUp(copy, failure, !(failure instanceof Damaged), applier);
       throw failure;
     }
@@ -332,7 +332,7 @@ public final class SnapshotDownloader {
   }
 
   private String begin(Change.BeginCopy change, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     return applier.applyOrThrow(target, change).volumes().stream()
         .filter(created -> !created.equals(change.base()))
         .findFirst()
@@ -340,7 +340,7 @@ public final class SnapshotDownloader {
   }
 
   private void extend(String copy, long currentBytes, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     if (currentBytes < layout.sizeBytes()) {
       applier.applyOrThrow(
           target, new Change.ExtendVolume(copy, layout.sizeBytes(), Change.FileSystemResize.LEAVE));
@@ -349,7 +349,7 @@ public final class SnapshotDownloader {
 
   /// Not every system lists the mapped ranges of a writable volume, so all data slots are read.
   private long resume(Volume partial, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     extend(partial.uuid(), partial.sizeBytes(), applier);
     var dataSlots = image.table().dataSlots();
     var slots =
@@ -365,7 +365,7 @@ public final class SnapshotDownloader {
 
   /// Deletes the copy if it differs from the backup.
   private boolean sealAndVerify(String copy, SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     applier.applyOrThrow(target, new Change.SealCopy(copy));
     boolean equal = differingSlots(copy, layout.sizeBytes()).equals(lostSlots);
     if (!equal) {
@@ -388,13 +388,13 @@ public final class SnapshotDownloader {
       long fetchedBytes,
       Optional<String> base,
       SnapshotCopier.ChangeApplier applier)
-      throws StorageSystemException {
+      throws StorageException {
     applier.applyOrThrow(target, new Change.CompleteCopy(copy));
     return new SnapshotCopyResult(copy, name, fetchedBytes, base, false, sectorSizes().warnings());
   }
 
   /// Compares a read-only snapshot with the backup.
-  private BitSet differingSlots(String snapshot, long sizeBytes) throws StorageSystemException {
+  private BitSet differingSlots(String snapshot, long sizeBytes) throws StorageException {
     var mapped =
         target
             .delta(snapshot, null)
@@ -410,7 +410,7 @@ public final class SnapshotDownloader {
 
   /// @param mapped the ranges of the volume that may not be zeroes
   private BitSet differingSlots(SlotReader.RangeOpener volume, List<VolumeRange> mapped)
-      throws StorageSystemException {
+      throws StorageException {
     var differing = image.table().dataSlots();
     long totalBytes = VolumeRange.totalBytes(mapped);
     try (var hashes = new TaskPipeline(4, progress)) {
@@ -435,7 +435,7 @@ public final class SnapshotDownloader {
     return result;
   }
 
-  private void zero(String copy, List<VolumeRange> ranges) throws StorageSystemException {
+  private void zero(String copy, List<VolumeRange> ranges) throws StorageException {
     for (var batch : VolumeRange.batches(ranges)) {
       try (var channel = target.open(copy, batch, true)) {
         channel.zero();
@@ -447,7 +447,7 @@ public final class SnapshotDownloader {
   /// consists of whole slots, because its size is a multiple of every blob size.
   ///
   /// @param hasContent false if the slots are known to be zeroes
-  private long fetch(String copy, BitSet slots, boolean hasContent) throws StorageSystemException {
+  private long fetch(String copy, BitSet slots, boolean hasContent) throws StorageException {
     lostSlots.clear();
     var ranges = layout.rangesOf(withData(slots));
     if (hasContent) {
@@ -470,11 +470,11 @@ public final class SnapshotDownloader {
 
   private void fetchBatch(
       String copy, List<VolumeRange> batch, boolean hasContent, IntConsumer onSlot)
-      throws StorageSystemException {
+      throws StorageException {
     var slots = layout.slotsOf(batch).stream().toArray();
     try {
       targetSpace.checkNow(batch);
-    } catch (StorageSystemException.OutOfSpace full) {
+    } catch (StorageException.OutOfSpace full) {
       if (sharedBase.isEmpty() || slots.length == 1) {
         throw full;
       }
@@ -515,7 +515,7 @@ public final class SnapshotDownloader {
   }
 
   /// Empty if a salvage has to leave the slot out.
-  private Optional<byte[]> downloadSlot(int slot) throws StorageSystemException {
+  private Optional<byte[]> downloadSlot(int slot) throws StorageException {
     try {
       return Optional.of(image.read(slot));
     } catch (Damaged e) {
@@ -530,7 +530,7 @@ public final class SnapshotDownloader {
   }
 
   private static byte[] read(VolumeRangeChannel channel, long position, int length)
-      throws StorageSystemException {
+      throws StorageException {
     var bytes = ByteBuffer.allocate(length);
     while (bytes.hasRemaining()) {
       bytes.put(
@@ -547,7 +547,7 @@ public final class SnapshotDownloader {
   /// @return the ranges of the slot that must become holes
   private static List<VolumeRange> writeChanges(
       VolumeRangeChannel channel, long position, byte @Nullable [] present, byte[] content)
-      throws StorageSystemException {
+      throws StorageException {
     var written = new ArrayList<VolumeRange>();
     var emptied = new ArrayList<VolumeRange>();
     for (int at = 0; at < content.length; at += BLOCK_BYTES) {

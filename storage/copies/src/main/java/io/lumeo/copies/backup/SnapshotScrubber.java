@@ -1,13 +1,12 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticId;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
@@ -61,7 +60,7 @@ final class SnapshotScrubber {
   private final Set<Difference> located = new HashSet<>();
 
   private interface PoolRead<T> {
-    T run() throws StorageSystemException;
+    T run() throws StorageException;
   }
 
   private record Difference(int slot, ResticId expected, String actual) {}
@@ -94,7 +93,7 @@ final class SnapshotScrubber {
       BitSet slots,
       SnapshotCopier.ChangeApplier applier,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var scrubber =
         new SnapshotScrubber(
             system, snapshot.pool(), applier, false, RateLimiter.unlimited(), progress);
@@ -128,8 +127,7 @@ final class SnapshotScrubber {
   }
 
   /// Reads slots of a snapshot, and marks or repairs their damage wherever the pool has it.
-  Comparison compare(Volume snapshot, BackupImage image, BitSet slots)
-      throws StorageSystemException {
+  Comparison compare(Volume snapshot, BackupImage image, BitSet slots) throws StorageException {
     var differences = read(snapshot, image, slots);
     var intact = (BitSet) slots.clone();
     differences.forEach(difference -> intact.clear(difference.slot()));
@@ -166,7 +164,7 @@ final class SnapshotScrubber {
 
   /// Repairs the marked damage of a volume for which a backup has the good data, even in blocks
   /// that the volume has written.
-  void repairCopies(Volume volume, BackupImage image) throws StorageSystemException {
+  void repairCopies(Volume volume, BackupImage image) throws StorageException {
     for (var mark : tracker.marks(volume)) {
       // Content that cannot be read may be a later write.
       if (!mark.damaged().equals(DataChecksums.UNREADABLE)) {
@@ -180,7 +178,7 @@ final class SnapshotScrubber {
 
   /// Reads ranges that no backup covers, and returns their unreadable blocks.
   List<DamagedBlock> findUnreadable(Volume volume, List<VolumeRange> ranges)
-      throws StorageSystemException {
+      throws StorageException {
     var units = DataChecksums.units(ranges, READ_BYTES);
     var checksums =
         throttled(ranges, () -> system.checksums(volume.uuid(), ranges, READ_BYTES)).iterator();
@@ -200,7 +198,7 @@ final class SnapshotScrubber {
   }
 
   private List<Difference> read(Volume snapshot, BackupImage image, BitSet slots)
-      throws StorageSystemException {
+      throws StorageException {
     var layout = image.layout();
     int perBatch =
         Math.clamp(limiter.bytesPerSecond(), layout.blobBytes(), MAX_BATCH_BYTES)
@@ -232,10 +230,9 @@ final class SnapshotScrubber {
 
   /// Waits after the read for what is left of its time. A wait before it would add to the time of
   /// the disk, and halve the rate of a disk that is as fast as the limit.
-  private <T> T throttled(List<VolumeRange> ranges, PoolRead<T> read)
-      throws StorageSystemException {
+  private <T> T throttled(List<VolumeRange> ranges, PoolRead<T> read) throws StorageException {
     if (progress.isCancelled()) {
-      throw new StorageSystemException.Cancelled("the comparison with the backups was stopped");
+      throw new StorageException.Cancelled("the comparison with the backups was stopped");
     }
     long deadline = limiter.reserve((int) VolumeRange.totalBytes(ranges));
     var result = read.run();
@@ -243,13 +240,13 @@ final class SnapshotScrubber {
       limiter.await(deadline);
       return result;
     } catch (InterruptedIOException e) {
-      throw IoExceptionMapper.map("finish the scrub", e);
+      throw StorageException.withContext("finish the scrub", e);
     }
   }
 
   /// The slots that a write or a discard may have changed. A restore writes its snapshot, so there
   /// the mappings cannot tell, but it has verified the result.
-  private BitSet possiblyWritten(Volume snapshot, BackupImage image) throws StorageSystemException {
+  private BitSet possiblyWritten(Volume snapshot, BackupImage image) throws StorageException {
     var layout = image.layout();
     if (snapshot.readOnly()
         && snapshot.tags().contains(VolumeTags.content(image.backup().tree()))) {
@@ -261,7 +258,7 @@ final class SnapshotScrubber {
   /// The ranges of a snapshot that may have been written or discarded since its backup, after it
   /// was made writable.
   static List<VolumeRange> possiblyWritten(StorageSystem system, String snapshot, BackupImage image)
-      throws StorageSystemException {
+      throws StorageException {
     var unmodified = system.unmodifiedExtents(snapshot);
     boolean lostNoData =
         Objects.equals(image.metadata().unmodifiedBytes(), VolumeRange.totalBytes(unmodified));
@@ -274,7 +271,7 @@ final class SnapshotScrubber {
 
   /// A backup that was made before a repair may contain the damage, and must not bring it back.
   private void dropDamageOfBackup(Volume snapshot, BackupImage image, List<Difference> differences)
-      throws StorageSystemException {
+      throws StorageException {
     var healed =
         DamageMark.healedIn(
             system.basicInventory().volume(snapshot.uuid()).orElse(snapshot).tags());
@@ -305,7 +302,7 @@ final class SnapshotScrubber {
 
   /// Reads the slots again by sector, so a transient error is not taken for damage.
   private void examine(Volume snapshot, BackupImage image, List<Difference> differences)
-      throws StorageSystemException {
+      throws StorageException {
     var layout = image.layout();
     var slots = new BitSet();
     var exact = new BitSet();
@@ -347,7 +344,7 @@ final class SnapshotScrubber {
   /// The marks are stored first and removed last, so an interrupted repair leaves the damage known.
   private void repair(
       Volume snapshot, ImageLayout layout, List<DamagedBlock> blocks, Map<Integer, byte[]> good)
-      throws StorageSystemException {
+      throws StorageException {
     for (var block : blocks) {
       var data = good.get(layout.slotAt(block.range().offset()));
       if (data != null) {
@@ -363,7 +360,7 @@ final class SnapshotScrubber {
 
   /// The caller reads the result back, whether or not the system has written anything.
   private void repair(Volume volume, DamageMark mark, byte[] data, boolean evenIfWritten)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       var _ =
           system.repair(
@@ -373,14 +370,14 @@ final class SnapshotScrubber {
                   mark.damaged(),
                   Base64.getEncoder().encodeToString(data),
                   evenIfWritten));
-    } catch (StorageSystemException.CommandFailed | StorageSystemException.Refused failure) {
+    } catch (StorageException.CommandFailed | StorageException.Refused failure) {
       errors.add(failure.getMessage());
     }
   }
 
   /// A range of a backup, if it has the fingerprint.
   private Optional<byte[]> download(BackupImage image, VolumeRange range, String fingerprint)
-      throws StorageSystemException {
+      throws StorageException {
     var layout = image.layout();
     return range.end() > layout.sizeBytes()
         ? Optional.empty()
@@ -390,15 +387,15 @@ final class SnapshotScrubber {
                 DataChecksums.fingerprint(DataChecksums.ofSectors(data)).equals(fingerprint));
   }
 
-  private Optional<byte[]> download(BackupImage image, int slot) throws StorageSystemException {
+  private Optional<byte[]> download(BackupImage image, int slot) throws StorageException {
     try {
       return Optional.of(
           image.table().isHole(slot)
               ? new byte[image.layout().lengthBytes(slot)]
               : image.read(slot));
-    } catch (StorageSystemException.Cancelled stopped) {
+    } catch (StorageException.Cancelled stopped) {
       throw stopped;
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       errors.add(failure.getMessage());
       return Optional.empty();
     }

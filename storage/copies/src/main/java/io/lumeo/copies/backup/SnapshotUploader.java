@@ -1,5 +1,8 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
@@ -13,9 +16,6 @@ import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeDamage;
@@ -136,8 +136,8 @@ public final class SnapshotUploader {
 
   /// Computes the bytes that would be read, an upper bound for the bytes sent.
   ///
-  /// @throws StorageSystemException if the source or the repository cannot be queried
-  public long dryRun() throws StorageSystemException {
+  /// @throws StorageException if the source or the repository cannot be queried
+  public long dryRun() throws StorageException {
     checkIntact(snapshot);
     try (var writer = SnapshotWriter.open(repository, ProgressMonitor.none())) {
       return VolumeRange.totalBytes(plan(writer, _ -> true).toRead());
@@ -148,10 +148,10 @@ public final class SnapshotUploader {
   ///
   /// @param applier records the damage that is found in the source
   /// @throws Damaged if the snapshot's data is damaged
-  /// @throws StorageSystemException.Busy if the repository is locked exclusively
+  /// @throws StorageException.Busy if the repository is locked exclusively
   public UploadResult upload(
       UploadOptions options, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     if (!VolumeDamage.rangesOf(snapshot).isEmpty()) {
       // A rollback or a write may have replaced the damaged data since the last scrub. If a mark
       // cannot be removed, it refuses the backup.
@@ -197,7 +197,7 @@ public final class SnapshotUploader {
   }
 
   private UploadPlan plan(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
-      throws StorageSystemException {
+      throws StorageException {
 
     firstLayout.requireHeap();
     var mapped =
@@ -230,7 +230,7 @@ public final class SnapshotUploader {
   /// new blob would give the damage a valid checksum.
   private List<String> checkBase(
       UploadPlan plan, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var base = plan.base();
     if (base == null
         || inventory
@@ -255,7 +255,7 @@ public final class SnapshotUploader {
 
   /// The backup closest in time whose snapshot still exists and whose list of blobs is intact.
   private Optional<BackupImage> base(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
-      throws StorageSystemException {
+      throws StorageException {
     var takenAt = SnapshotCopier.takenAt(snapshot);
     var candidates =
         BackupListing.backupsIn(writer.snapshots()).stream()
@@ -298,7 +298,7 @@ public final class SnapshotUploader {
 
   /// The slots that may differ from the base's backup. Its snapshot may have been made writable and
   /// modified since, which no delta shows.
-  private BitSet changedSlots(BackupImage base, ImageLayout layout) throws StorageSystemException {
+  private BitSet changedSlots(BackupImage base, ImageLayout layout) throws StorageException {
     var uuid = base.backup().snapshotUuid();
     var changed = new BitSet();
     if (!uuid.equals(snapshot.uuid())) {
@@ -318,7 +318,7 @@ public final class SnapshotUploader {
 
   private ResticId saveTree(
       SnapshotWriter writer, UploadPlan plan, String volume, @Nullable Provenance provenance)
-      throws StorageSystemException {
+      throws StorageException {
     var layout = plan.table().layout();
     for (int length : plan.table().holeLengths()) {
       writer.save(new byte[length], _ -> {});

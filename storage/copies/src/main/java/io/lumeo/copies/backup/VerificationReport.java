@@ -1,10 +1,10 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.restic.RepositoryChecker;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ResticSnapshot;
-import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -48,13 +48,13 @@ public record VerificationReport(int verified, long readBytes, List<DamagedObjec
 
   /// Verifies the selected snapshots; see [RepositoryChecker#check].
   ///
-  /// @throws StorageSystemException if the repository is inaccessible or locked exclusively
+  /// @throws StorageException if the repository is inaccessible or locked exclusively
   public static VerificationReport run(
       ResticRepository repository,
       Predicate<ResticSnapshot> selection,
       RepositoryChecker.DataSample sample,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var result =
         RepositoryChecker.check(repository, selection, sample, new BackupValidator(), progress);
     var names =

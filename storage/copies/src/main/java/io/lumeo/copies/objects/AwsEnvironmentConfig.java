@@ -1,7 +1,7 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.URI;

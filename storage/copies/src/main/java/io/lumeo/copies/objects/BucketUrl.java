@@ -1,6 +1,6 @@
 package io.lumeo.copies.objects;
 
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.block.StorageException.InvalidArgument;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -1,16 +1,14 @@
 package io.lumeo.copies.objects;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.WritebackPacer;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -75,7 +73,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   }
 
   @Override
-  public void put(String key, byte[] content) throws StorageSystemException {
+  public void put(String key, byte[] content) throws StorageException {
     try {
       var file = root.resolve(key);
       createDirectory(file.resolveSibling(""));
@@ -101,15 +99,14 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
       if (isFull(e, content.length)) {
         throw new OutOfSpace(
             "cannot write %s: no space is left on its disk; free some, or forget backups and prune the repository"
-                .formatted(root.resolve(key)),
-            0);
+                .formatted(root.resolve(key)));
       }
       throw failure("write", key, e);
     }
   }
 
   @Override
-  public Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException {
+  public Optional<byte[]> get(String key, int maxBytes) throws StorageException {
     var content = getRange(key, 0, maxBytes + 1);
     if (content.isPresent() && content.get().length > maxBytes) {
       throw new Damaged(
@@ -121,7 +118,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
 
   @Override
   public Optional<byte[]> getRange(String key, long offset, int lengthBytes)
-      throws StorageSystemException {
+      throws StorageException {
     try (var channel = FileChannel.open(root.resolve(key))) {
       int size = Math.clamp(channel.size() - offset, 0, lengthBytes);
       byte[] content;
@@ -142,7 +139,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   }
 
   @Override
-  public List<ObjectSummary> list(String directory) throws StorageSystemException {
+  public List<ObjectSummary> list(String directory) throws StorageException {
     var objects = new ArrayList<ObjectSummary>();
     var isTooLarge = new AtomicBoolean();
     try {
@@ -192,7 +189,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   }
 
   @Override
-  public void delete(String key) throws StorageSystemException {
+  public void delete(String key) throws StorageException {
     try {
       if (Files.deleteIfExists(root.resolve(key))) {
         DurableFiles.syncParentDirectory(root.resolve(key));
@@ -203,7 +200,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   }
 
   @Override
-  public void deleteIncompleteObjects() throws StorageSystemException {
+  public void deleteIncompleteObjects() throws StorageException {
     for (var staged : list(STAGING)) {
       if (staged.key().startsWith(STAGING + "lumeo-")
           && (staged.sizeBytes() > LARGE_BYTES
@@ -215,7 +212,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
 
   /// The content is random, or a file system could compress it.
   @Override
-  public void reserve(long bytes) throws StorageSystemException {
+  public void reserve(long bytes) throws StorageException {
     long wanted = bytes - bytes % RESERVE_UNIT_BYTES;
     if (wanted == 0) {
       delete(RESERVE);
@@ -236,7 +233,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   }
 
   @Override
-  public OptionalLong freeBytes() throws StorageSystemException {
+  public OptionalLong freeBytes() throws StorageException {
     try {
       return OptionalLong.of(Files.getFileStore(root).getUsableSpace());
     } catch (IOException e) {
@@ -293,7 +290,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
     DurableFiles.syncParentDirectory(directory);
   }
 
-  private StorageSystemException failure(String verb, String key, IOException error) {
+  private StorageException failure(String verb, String key, IOException error) {
     var file = root.resolve(key);
     if (Thread.currentThread().isInterrupted()) {
       return new Cancelled("cannot %s %s: interrupted".formatted(verb, file));
@@ -309,6 +306,6 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
         && !Files.isWritable(root)) {
       return new Denied("cannot %s %s: its file system is read-only".formatted(verb, file));
     }
-    return IoExceptionMapper.map(verb + " " + file, error);
+    return StorageException.withContext(verb + " " + file, error);
   }
 }

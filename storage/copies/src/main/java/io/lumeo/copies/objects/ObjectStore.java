@@ -1,8 +1,8 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -22,8 +22,8 @@ public interface ObjectStore extends AutoCloseable {
 
   /// Stores an object, replacing any with that key.
   ///
-  /// @throws StorageSystemException if the store is unreachable or rejects the request
-  void put(String key, byte[] content) throws StorageSystemException;
+  /// @throws StorageException if the store is unreachable or rejects the request
+  void put(String key, byte[] content) throws StorageException;
 
   /// How many large objects to store at once; at least 1.
   default int parallelUploads() {
@@ -32,41 +32,41 @@ public interface ObjectStore extends AutoCloseable {
 
   /// The content of an object; empty if there is none.
   ///
-  /// @throws StorageSystemException.Damaged if it is larger than `maxBytes`
-  Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException;
+  /// @throws StorageException.Damaged if it is larger than `maxBytes`
+  Optional<byte[]> get(String key, int maxBytes) throws StorageException;
 
   /// A range of an object, which is shorter if the object ends before it; empty if there is no such
   /// object.
   ///
   /// @param lengthBytes at least 1
-  /// @throws StorageSystemException if the store is unreachable or rejects the request
-  Optional<byte[]> getRange(String key, long offset, int lengthBytes) throws StorageSystemException;
+  /// @throws StorageException if the store is unreachable or rejects the request
+  Optional<byte[]> getRange(String key, long offset, int lengthBytes) throws StorageException;
 
   /// All objects below a directory, at any depth.
   ///
   /// @param directory ends with a slash
-  /// @throws StorageSystemException if the request fails or the listing is incomplete
-  List<ObjectSummary> list(String directory) throws StorageSystemException;
+  /// @throws StorageException if the request fails or the listing is incomplete
+  List<ObjectSummary> list(String directory) throws StorageException;
 
   /// Deletes an object if it exists.
   ///
-  /// @throws StorageSystemException if the store is unreachable or rejects the request
-  void delete(String key) throws StorageSystemException;
+  /// @throws StorageException if the store is unreachable or rejects the request
+  void delete(String key) throws StorageException;
 
   /// Protects objects with S3 Object Lock. Thread-safe.
   interface Retainer {
     /// Protects the oldest version of an object, unless that already has at least this protection.
     /// An intruder can add newer versions, but no older ones.
     ///
-    /// @throws StorageSystemException if the object did not exist when the retainer was created, or
-    ///   the request fails
-    void retain(String key) throws StorageSystemException;
+    /// @throws StorageException if the object did not exist when the retainer was created, or the
+    ///   request fails
+    void retain(String key) throws StorageException;
   }
 
   /// Prepares to protect the objects that exist now.
   ///
-  /// @throws StorageSystemException.Unsupported if the store has no Object Lock
-  default Retainer retainer(ObjectLockRequest retention) throws StorageSystemException {
+  /// @throws StorageException.Unsupported if the store has no Object Lock
+  default Retainer retainer(ObjectLockRequest retention) throws StorageException {
     throw new Unsupported(
         "%s does not support Object Lock; use an S3 bucket that was created with it"
             .formatted(name()));
@@ -75,19 +75,19 @@ public interface ObjectStore extends AutoCloseable {
   /// Deletes what killed writers have left of objects that they never completed. The caller must
   /// have excluded all writers of large objects.
   ///
-  /// @throws StorageSystemException if the store is unreachable or rejects the request
-  default void deleteIncompleteObjects() throws StorageSystemException {}
+  /// @throws StorageException if the store is unreachable or rejects the request
+  default void deleteIncompleteObjects() throws StorageException {}
 
   /// Keeps about this much space from all writers, if the store can and the space is free. 0
   /// releases all of it.
   ///
-  /// @throws StorageSystemException if the store rejects the request
-  default void reserve(long bytes) throws StorageSystemException {}
+  /// @throws StorageException if the store rejects the request
+  default void reserve(long bytes) throws StorageException {}
 
   /// The free space of the store's disk; empty if it has no known limit, like a bucket.
   ///
-  /// @throws StorageSystemException if the disk is inaccessible
-  default OptionalLong freeBytes() throws StorageSystemException {
+  /// @throws StorageException if the disk is inaccessible
+  default OptionalLong freeBytes() throws StorageException {
     return OptionalLong.empty();
   }
 

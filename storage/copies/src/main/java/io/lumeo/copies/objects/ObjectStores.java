@@ -1,8 +1,8 @@
 package io.lumeo.copies.objects;
 
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.Unsupported;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
@@ -45,18 +45,16 @@ public final class ObjectStores {
   /// Opens a read-only view of a versioned bucket with the oldest remaining version of every
   /// object, including deleted ones.
   ///
-  /// @throws StorageSystemException if the address is not a bucket, or its versions cannot be
-  ///   listed
+  /// @throws StorageException if the address is not a bucket, or its versions cannot be listed
   public static ObjectStore openIncludingDeleted(
-      String address, Function<String, Optional<String>> environment)
-      throws StorageSystemException {
+      String address, Function<String, Optional<String>> environment) throws StorageException {
     if (!isBucket(address)) {
       throw new Unsupported("only a versioned S3 bucket keeps deleted objects");
     }
     var bucket = openBucket(address, environment, RateLimiter.unlimited());
     try {
       return new UndeletedBucketView(bucket);
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       bucket.close();
       throw e;
     }

@@ -1,8 +1,8 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException.Cancelled;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,8 +1,8 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.block.TokenBucket;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.lumeo.copies.objects;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -69,7 +69,7 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
   private static byte[] readWithinHeap(InputStream body, int maxBytes) throws IOException {
     try {
       return JobMemory.read(body, maxBytes, "the response");
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       ((Abortable) body).abort();
       throw new IllegalStateException(e); // the store finds it among the causes
     }

@@ -1,17 +1,17 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Unavailable;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Unreachable;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -178,7 +178,7 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
-  public void put(String key, byte[] content) throws StorageSystemException {
+  public void put(String key, byte[] content) throws StorageException {
     var request =
         PutObjectRequest.builder()
             .bucket(location.bucket())
@@ -189,20 +189,20 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
-  public Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException {
+  public Optional<byte[]> get(String key, int maxBytes) throws StorageException {
     return get(key, null, null, maxBytes);
   }
 
   @Override
   public Optional<byte[]> getRange(String key, long offset, int lengthBytes)
-      throws StorageSystemException {
+      throws StorageException {
     return get(key, null, offset, lengthBytes);
   }
 
   /// @param version null for the current one
   /// @param offset null for the whole object
   Optional<byte[]> get(String key, @Nullable String version, @Nullable Long offset, int maxBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var request =
         GetObjectRequest.builder()
             .bucket(location.bucket())
@@ -233,7 +233,7 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
-  public List<ObjectSummary> list(String directory) throws StorageSystemException {
+  public List<ObjectSummary> list(String directory) throws StorageException {
     var objects = new ArrayList<ObjectSummary>();
     var request =
         ListObjectsV2Request.builder()
@@ -254,7 +254,7 @@ final class S3ObjectStore implements ObjectStore {
 
   /// The oldest version of each object that is not a delete marker. The versions of a key are
   /// listed newest first.
-  NavigableMap<String, ObjectVersion> listOldestVersions() throws StorageSystemException {
+  NavigableMap<String, ObjectVersion> listOldestVersions() throws StorageException {
     var versions = new TreeMap<String, ObjectVersion>();
 
     var request =
@@ -276,21 +276,21 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
-  public Retainer retainer(ObjectLockRequest retention) throws StorageSystemException {
+  public Retainer retainer(ObjectLockRequest retention) throws StorageException {
     var versions = listOldestVersions();
     return key ->
         retain(
             key,
             Optional.ofNullable(versions.get(key))
-                .orElseThrow(() ->
-                    new StorageSystemException.Damaged("%s/%s is missing".formatted(name(), key)))
+                .orElseThrow(
+                    () -> new StorageException.Damaged("%s/%s is missing".formatted(name(), key)))
                 .id(),
             retention);
   }
 
   /// A server refuses to shorten a retention, so after a refusal the present one is checked.
   private void retain(String key, String version, ObjectLockRequest retention)
-      throws StorageSystemException {
+      throws StorageException {
     var request =
         PutObjectRetentionRequest.builder()
             .bucket(location.bucket())
@@ -316,7 +316,7 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
-  public void delete(String key) throws StorageSystemException {
+  public void delete(String key) throws StorageException {
     var request =
         DeleteObjectRequest.builder()
             .bucket(location.bucket())
@@ -401,7 +401,7 @@ final class S3ObjectStore implements ObjectStore {
     }
   }
 
-  private <T> T call(String action, Supplier<T> request) throws StorageSystemException {
+  private <T> T call(String action, Supplier<T> request) throws StorageException {
     try {
       return send(action, request);
     } catch (RuntimeException e) {
@@ -483,7 +483,7 @@ final class S3ObjectStore implements ObjectStore {
     }
   }
 
-  private StorageSystemException failure(String action, RuntimeException error) {
+  private StorageException failure(String action, RuntimeException error) {
     var context = "cannot %s in %s: ".formatted(action, name());
     if (Thread.currentThread().isInterrupted()) {
       return new Cancelled(context + "interrupted");
@@ -493,11 +493,11 @@ final class S3ObjectStore implements ObjectStore {
     }
     var causes = causes(error);
     var reason = reason(error);
-    if (causes.getLast() instanceof StorageSystemException.Refused noMemory) {
-      return new StorageSystemException.Refused(context + noMemory.getMessage());
+    if (causes.getLast() instanceof StorageException.Refused noMemory) {
+      return new StorageException.Refused(context + noMemory.getMessage());
     }
     if (causes.stream().anyMatch(ResponseSizeLimiter.ExceededException.class::isInstance)) {
-      return new StorageSystemException.Damaged(
+      return new StorageException.Damaged(
           context
               + "the response is larger than the object that Lumeo wrote; check who else"
               + " writes to the bucket");
@@ -510,7 +510,7 @@ final class S3ObjectStore implements ObjectStore {
                   .formatted(reason));
     }
     if (isTransient(error)) {
-      return new Unreachable(
+      return new Unavailable(
           context + reason + "; check AWS_ENDPOINT_URL and the network, then try again");
     }
     if (causes.stream().anyMatch(XMLStreamException.class::isInstance)) {
@@ -555,14 +555,14 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   /// Leaves out the server's message, which can repeat the request with its session token.
-  private static StorageSystemException serverError(String context, S3Exception response) {
+  private static StorageException serverError(String context, S3Exception response) {
     var message = context + reason(response) + "; ";
     if (isFull(response)) {
       return new OutOfSpace(
-          message + "raise the bucket's quota, or forget backups and prune the repository", 0);
+          message + "raise the bucket's quota, or forget backups and prune the repository");
     }
     if (isTransient(response) && !response.isClockSkewException()) {
-      return new Unreachable(message + "the request failed repeatedly; try again later");
+      return new Unavailable(message + "the request failed repeatedly; try again later");
     }
     return switch (code(response)) {
       case "NoSuchBucket" -> new NotFound(message + "create the bucket first, with any S3 client");

@@ -1,9 +1,9 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Denied;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Denied;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -16,7 +16,7 @@ final class UndeletedBucketView implements ObjectStore {
   private final NavigableMap<String, S3ObjectStore.ObjectVersion> oldest;
 
   /// Lists all versions.
-  UndeletedBucketView(S3ObjectStore bucket) throws StorageSystemException {
+  UndeletedBucketView(S3ObjectStore bucket) throws StorageException {
     this.bucket = bucket;
     oldest = bucket.listOldestVersions();
   }
@@ -27,14 +27,14 @@ final class UndeletedBucketView implements ObjectStore {
   }
 
   @Override
-  public Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException {
+  public Optional<byte[]> get(String key, int maxBytes) throws StorageException {
     var version = oldest.get(key);
     return version == null ? Optional.empty() : bucket.get(key, version.id(), null, maxBytes);
   }
 
   @Override
   public Optional<byte[]> getRange(String key, long offset, int lengthBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var version = oldest.get(key);
     return version == null ? Optional.empty() : bucket.get(key, version.id(), offset, lengthBytes);
   }

@@ -2,12 +2,12 @@ package io.lumeo.copies.restic;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.copies.restic.IndexCache.PackSize;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.content.JobMemory;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -98,7 +98,7 @@ final class BlobIndex implements AutoCloseable {
   }
 
   BlobIndex(ResticRepository repository, Mode mode, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     this.repository = repository;
     this.mode = mode;
     this.progress = progress;
@@ -120,7 +120,7 @@ final class BlobIndex implements AutoCloseable {
   }
 
   /// The copies of a blob, best first.
-  synchronized List<BlobLocation> locate(BlobType type, ResticId id) throws StorageSystemException {
+  synchronized List<BlobLocation> locate(BlobType type, ResticId id) throws StorageException {
     var copies = new ArrayList<BlobLocation>();
     for (var blob : withCache(opened -> opened.find(type, id))) {
       var pack =
@@ -136,7 +136,7 @@ final class BlobIndex implements AutoCloseable {
   }
 
   /// All blobs of a pack, by position. Requires [Mode#UNCACHED].
-  synchronized List<BlobLocation> blobsOf(PackStatus pack) throws StorageSystemException {
+  synchronized List<BlobLocation> blobsOf(PackStatus pack) throws StorageException {
     var entries = withCache(opened -> opened.pack(pack.id(), pack.sizeBytes())).entries();
     return IntStream.range(0, entries.size())
         .mapToObj(position -> new BlobLocation(pack, position, entries.get(position)))
@@ -144,7 +144,7 @@ final class BlobIndex implements AutoCloseable {
   }
 
   /// Adds a pack that the caller has uploaded, and will list in an index file.
-  synchronized void add(Pack pack) throws StorageSystemException {
+  synchronized void add(Pack pack) throws StorageException {
     var _ =
         withCache(opened -> {
           opened.add(List.of(pack), Map.of());
@@ -195,7 +195,7 @@ final class BlobIndex implements AutoCloseable {
     }
   }
 
-  private <T> T withCache(CacheCall<T> call) throws StorageSystemException {
+  private <T> T withCache(CacheCall<T> call) throws StorageException {
     while (true) {
       try {
         if (cache == null) {
@@ -211,7 +211,7 @@ final class BlobIndex implements AutoCloseable {
       } catch (SQLException e) {
         close();
         abandonLocation(e);
-      } catch (StorageSystemException e) {
+      } catch (StorageException e) {
         close();
         throw e;
       }
@@ -253,7 +253,7 @@ final class BlobIndex implements AutoCloseable {
     }
   }
 
-  private void load(IndexCache target) throws SQLException, StorageSystemException {
+  private void load(IndexCache target) throws SQLException, StorageException {
     var cached = target.files();
     if (mode == Mode.CHECKED
         && locations.getFirst() == CacheLocation.EXISTING_FILE
@@ -286,7 +286,7 @@ final class BlobIndex implements AutoCloseable {
   }
 
   private TaskPipeline.Completion readFile(ResticId id, String version, Batch batch)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       var content = repository.load(FileKind.INDEX, id, Pack::fromIndex);
       return () -> content.ifPresent(listed -> batch.addFile(version, listed));
@@ -295,7 +295,7 @@ final class BlobIndex implements AutoCloseable {
     }
   }
 
-  private void readUnindexedPacks(Batch batch) throws SQLException, StorageSystemException {
+  private void readUnindexedPacks(Batch batch) throws SQLException, StorageException {
     try (var requests = new TaskPipeline(ResticRepository.PARALLEL_REQUESTS, progress)) {
       for (var file : stored.entrySet()) {
         var known = packs.get(file.getKey());
@@ -354,13 +354,13 @@ final class BlobIndex implements AutoCloseable {
       blobs += pack.entries().size();
     }
 
-    void flushIfFull() throws SQLException, StorageSystemException {
+    void flushIfFull() throws SQLException, StorageException {
       if (blobs >= BATCH_BLOBS / LOADING.get()) {
         flush();
       }
     }
 
-    void flush() throws SQLException, StorageSystemException {
+    void flush() throws SQLException, StorageException {
       JobMemory.require(BYTES_PER_ROW * blobs, "the index of " + repository.name());
       target.add(newPacks, newFiles);
       newPacks.clear();

@@ -3,13 +3,13 @@ package io.lumeo.copies.restic;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.restic.BlobIndex.BlobLocation;
 import io.lumeo.copies.restic.BlobIndex.Mode;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -29,7 +29,7 @@ public final class BlobReader {
   private final boolean reloads;
 
   private interface BlobDecoder<T> {
-    T decode(BlobLocation location, byte[] sealed) throws StorageSystemException;
+    T decode(BlobLocation location, byte[] sealed) throws StorageException;
   }
 
   /// A reader for a caller that holds a lock.
@@ -46,30 +46,30 @@ public final class BlobReader {
   /// Reads the repository's index. The reader can read the snapshots that were listed before, even
   /// if a prune moves their blobs.
   ///
-  /// @throws StorageSystemException if the store is inaccessible
+  /// @throws StorageException if the store is inaccessible
   public static BlobReader open(ResticRepository repository, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return new BlobReader(repository, new BlobIndex(repository, Mode.UNCHECKED, progress), true);
   }
 
   /// Reads a blob of a file.
   ///
   /// @throws Damaged if it is missing or damaged
-  public byte[] readData(ResticId id) throws StorageSystemException {
+  public byte[] readData(ResticId id) throws StorageException {
     return read(BlobType.DATA, id, this::decode);
   }
 
   /// Reads a directory.
   ///
   /// @throws Damaged if it is missing or damaged
-  public List<TreeNode> readTree(ResticId id) throws StorageSystemException {
+  public List<TreeNode> readTree(ResticId id) throws StorageException {
     return read(BlobType.TREE, id, this::decodeTree);
   }
 
   /// The length of a file's blob according to the index; empty if the blob is unknown.
   ///
-  /// @throws StorageSystemException if the store is inaccessible
-  public OptionalInt lengthBytes(ResticId id) throws StorageSystemException {
+  /// @throws StorageException if the store is inaccessible
+  public OptionalInt lengthBytes(ResticId id) throws StorageException {
     return index.locate(BlobType.DATA, id).stream()
         .map(BlobLocation::entry)
         .mapToInt(entry ->
@@ -83,7 +83,7 @@ public final class BlobReader {
   ///
   /// @param pack as much of its pack as could be read. A bad sector fails the read of a whole pack,
   ///   but not those of its other blobs
-  Optional<byte[]> intactBytes(BlobLocation copy, byte[] pack) throws StorageSystemException {
+  Optional<byte[]> intactBytes(BlobLocation copy, byte[] pack) throws StorageException {
     JobMemory.require(
         Math.min(copy.entry().lengthBytes(), pack.length), "a blob of " + repository.name());
     var sealed = copy.entry().slice(pack);
@@ -91,7 +91,7 @@ public final class BlobReader {
   }
 
   /// Downloads the encrypted bytes of one copy; empty if it is damaged.
-  Optional<byte[]> intactBytes(BlobLocation copy) throws StorageSystemException {
+  Optional<byte[]> intactBytes(BlobLocation copy) throws StorageException {
     var sealed =
         repository.readPackIfPossible(
             copy.pack().id(), copy.entry().offset(), copy.entry().lengthBytes());
@@ -99,7 +99,7 @@ public final class BlobReader {
   }
 
   /// Whether the encrypted bytes are the blob.
-  private boolean isIntact(BlobLocation location, byte[] sealed) throws StorageSystemException {
+  private boolean isIntact(BlobLocation location, byte[] sealed) throws StorageException {
     try {
       var _ =
           location.entry().type() == BlobType.TREE
@@ -111,8 +111,7 @@ public final class BlobReader {
     }
   }
 
-  private <T> T read(BlobType type, ResticId id, BlobDecoder<T> decoder)
-      throws StorageSystemException {
+  private <T> T read(BlobType type, ResticId id, BlobDecoder<T> decoder) throws StorageException {
     while (true) {
       var current = index;
       var copies = current.locate(type, id);
@@ -142,7 +141,7 @@ public final class BlobReader {
 
   /// Empty if the pack is missing. Reads twice if necessary: data can be altered in transit.
   private <T> Optional<T> readCopy(BlobLocation copy, BlobDecoder<T> decoder)
-      throws StorageSystemException {
+      throws StorageException {
     for (boolean isRepeat = false; ; isRepeat = true) {
       var sealed =
           repository.readPack(copy.pack().id(), copy.entry().offset(), copy.entry().lengthBytes());
@@ -163,7 +162,7 @@ public final class BlobReader {
       if (current.markDamaged(pack)) {
         repository.markDamaged(pack.id());
       }
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       damage.addSuppressed(e); // the credentials may be read-only
     }
   }
@@ -171,8 +170,7 @@ public final class BlobReader {
   /// Returns whether there is a better index to try.
   ///
   /// @param isMissing whether no copy was found, which may be the fault of the cache
-  private synchronized boolean reload(BlobIndex failed, boolean isMissing)
-      throws StorageSystemException {
+  private synchronized boolean reload(BlobIndex failed, boolean isMissing) throws StorageException {
     if (!index.equals(failed)) {
       return true;
     }
@@ -188,7 +186,7 @@ public final class BlobReader {
     return true;
   }
 
-  private byte[] decode(BlobLocation location, byte[] sealed) throws StorageSystemException {
+  private byte[] decode(BlobLocation location, byte[] sealed) throws StorageException {
     var entry = location.entry();
     var content = decrypt(location, sealed);
     try (var _ =
@@ -205,8 +203,7 @@ public final class BlobReader {
     return content;
   }
 
-  private List<TreeNode> decodeTree(BlobLocation location, byte[] sealed)
-      throws StorageSystemException {
+  private List<TreeNode> decodeTree(BlobLocation location, byte[] sealed) throws StorageException {
     var stored = new ByteArrayInputStream(decrypt(location, sealed));
     var digest = Sha256.newDigest();
     try (var in =
@@ -224,7 +221,7 @@ public final class BlobReader {
     }
   }
 
-  private byte[] decrypt(BlobLocation location, byte[] sealed) throws StorageSystemException {
+  private byte[] decrypt(BlobLocation location, byte[] sealed) throws StorageException {
     try (var _ = JobMemory.reserve(sealed.length, "a blob of " + repository.name())) {
       return repository.key().decrypt(sealed).orElseThrow(() -> damaged(location));
     }

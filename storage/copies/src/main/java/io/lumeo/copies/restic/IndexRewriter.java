@@ -1,8 +1,8 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,7 +25,7 @@ final class IndexRewriter {
   }
 
   /// @param packs their sizes by ID
-  void rewrite(Map<ResticId, Long> packs) throws StorageSystemException {
+  void rewrite(Map<ResticId, Long> packs) throws StorageException {
     var unlisted = new HashMap<>(packs);
     var pending = new ArrayList<Pack>();
     var replaced = new ArrayList<ResticId>();
@@ -76,7 +76,7 @@ final class IndexRewriter {
   }
 
   /// Empties both lists.
-  private void replace(List<ResticId> files, List<Pack> packs) throws StorageSystemException {
+  private void replace(List<ResticId> files, List<Pack> packs) throws StorageException {
     if (!packs.isEmpty()) {
       remember(
           repository.save(
@@ -103,7 +103,7 @@ final class IndexRewriter {
         || packs.stream().mapToInt(pack -> pack.entries().size()).sum() >= PackWriter.MAX_BLOBS / 2;
   }
 
-  private void keepAlive() throws StorageSystemException {
+  private void keepAlive() throws StorageException {
     TaskPipeline.checkNotCancelled(progress);
     lock.renewIfDue();
   }

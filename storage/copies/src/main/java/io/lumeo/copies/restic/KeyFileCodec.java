@@ -2,9 +2,9 @@ package io.lumeo.copies.restic;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayOutputStream;
 import java.time.Instant;
@@ -24,8 +24,7 @@ final class KeyFileCodec {
   private KeyFileCodec() {}
 
   /// Creates a key file with a new master key.
-  static byte[] create(String password, ScryptCost cost, Instant now)
-      throws StorageSystemException {
+  static byte[] create(String password, ScryptCost cost, Instant now) throws StorageException {
     var base64 = Base64.getEncoder();
     var master =
         Map.of(
@@ -62,7 +61,7 @@ final class KeyFileCodec {
   /// Returns the master key; empty if the password is another one. The file is not authenticated,
   /// so its cost is bounded.
   static Optional<ResticKey> open(byte[] file, String password)
-      throws InvalidJsonException, StorageSystemException {
+      throws InvalidJsonException, StorageException {
     var json = Json.read("it", file);
     var cost =
         new ScryptCost(
@@ -98,7 +97,7 @@ final class KeyFileCodec {
 
   /// One at a time: each takes 32 MiB or more, and any viewer can make a server list a repository.
   private static synchronized ResticKey derive(String password, byte[] salt, ScryptCost cost)
-      throws StorageSystemException {
+      throws StorageException {
     try (var _ =
         JobMemory.reserve(
             128L * cost.r() * (cost.n() + 2L * cost.p()), "the key derivation of the repository")) {

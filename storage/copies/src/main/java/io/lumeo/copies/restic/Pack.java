@@ -1,7 +1,7 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.JobMemory;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -58,7 +58,7 @@ record Pack(ResticId id, List<PackEntry> entries) {
 
   /// Reads the header of a pack that is in no index; empty if the pack is damaged or gone.
   static Optional<Pack> readHeader(ResticRepository repository, ResticId id, long sizeBytes)
-      throws StorageSystemException {
+      throws StorageException {
 
     long end = sizeBytes - Integer.BYTES;
     int length =

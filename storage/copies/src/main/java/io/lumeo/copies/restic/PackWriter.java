@@ -1,7 +1,7 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.JobMemory;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -28,7 +28,7 @@ final class PackWriter implements AutoCloseable {
   private long sentBytes;
 
   interface PackConsumer {
-    void accept(Pack pack) throws StorageSystemException;
+    void accept(Pack pack) throws StorageException;
   }
 
   private static final class OpenPack {
@@ -45,7 +45,7 @@ final class PackWriter implements AutoCloseable {
 
   /// @param uncompressedBytes 0 if the blob is not compressed
   void add(BlobType type, ResticId id, byte[] sealed, int uncompressedBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var pack = open.computeIfAbsent(type, _ -> new OpenPack());
     pack.entries.add(new PackEntry(type, id, pack.sizeBytes, sealed.length, uncompressedBytes));
     pack.blobs.add(sealed);
@@ -56,7 +56,7 @@ final class PackWriter implements AutoCloseable {
   }
 
   /// Lists a stored pack in the next index file.
-  void addToIndex(Pack pack) throws StorageSystemException {
+  void addToIndex(Pack pack) throws StorageException {
     unindexed.add(pack);
     unindexedBlobs += pack.entries().size();
     if (unindexedBlobs >= MAX_BLOBS || unindexed.size() >= MAX_UNINDEXED_PACKS) {
@@ -65,7 +65,7 @@ final class PackWriter implements AutoCloseable {
   }
 
   /// Returns when all blobs are stored and indexed.
-  void flush() throws StorageSystemException {
+  void flush() throws StorageException {
     for (var type : BlobType.values()) {
       upload(type);
     }
@@ -83,7 +83,7 @@ final class PackWriter implements AutoCloseable {
     uploads.close();
   }
 
-  private void upload(BlobType type) throws StorageSystemException {
+  private void upload(BlobType type) throws StorageException {
     var full = open.remove(type);
     if (full == null) {
       return;
@@ -104,7 +104,7 @@ final class PackWriter implements AutoCloseable {
     });
   }
 
-  private void writeIndex() throws StorageSystemException {
+  private void writeIndex() throws StorageException {
     if (!unindexed.isEmpty()) {
       repository.save(
           FileKind.INDEX, Map.of("packs", unindexed.stream().map(Pack::toIndex).toList()));

@@ -1,14 +1,14 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.restic.BlobIndex.BlobLocation;
 import io.lumeo.copies.restic.BlobIndex.PackState;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -41,7 +41,7 @@ public final class RepositoryChecker {
     /// Validates a snapshot. Those of one source are passed in succession.
     ///
     /// @throws Damaged if a restore would refuse it
-    void validate(ResticSnapshot snapshot, BlobReader blobs) throws StorageSystemException;
+    void validate(ResticSnapshot snapshot, BlobReader blobs) throws StorageException;
   }
 
   /// One of `parts` disjoint samples of the packs, which together cover them all.
@@ -92,14 +92,14 @@ public final class RepositoryChecker {
   /// Checks that all blobs of the selected snapshots are indexed and stored, and reads a sample of
   /// their packs. With read-only credentials it takes no lock and writes no markers.
   ///
-  /// @throws StorageSystemException if the store is inaccessible or locked exclusively
+  /// @throws StorageException if the store is inaccessible or locked exclusively
   public static CheckResult check(
       ResticRepository repository,
       Predicate<ResticSnapshot> selection,
       DataSample sample,
       SnapshotValidator validator,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try (var lock = lockIfWritable(repository)) {
       var listing = repository.snapshots(); // before the index, which then covers them
       try (var index = new BlobIndex(repository, BlobIndex.Mode.UNCACHED, progress)) {
@@ -110,7 +110,7 @@ public final class RepositoryChecker {
   }
 
   private static @Nullable RepositoryLock lockIfWritable(ResticRepository repository)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return RepositoryLock.sharedEvenIfFull(repository);
     } catch (Denied _) {
@@ -123,7 +123,7 @@ public final class RepositoryChecker {
       Predicate<ResticSnapshot> selection,
       DataSample sample,
       SnapshotValidator validator)
-      throws StorageSystemException {
+      throws StorageException {
     listing.unreadable().forEach(this::reportSnapshot);
     checkKeys();
     for (var file : index.unreadableFiles().entrySet()) {
@@ -166,7 +166,7 @@ public final class RepositoryChecker {
     return new CheckResult(listing.snapshots(), readBytes, damage);
   }
 
-  private void checkKeys() throws StorageSystemException {
+  private void checkKeys() throws StorageException {
     for (var key : repository.list(FileKind.KEY).keySet()) {
       try {
         var _ = repository.readVerified(FileKind.KEY, key);
@@ -177,7 +177,7 @@ public final class RepositoryChecker {
   }
 
   private void readUsedPacks(List<ResticSnapshot> snapshots, DataSample sample)
-      throws StorageSystemException {
+      throws StorageException {
     var used = new BlobSet();
     var walker = new SnapshotWalker(reader);
     for (var snapshot : snapshots) {
@@ -209,7 +209,7 @@ public final class RepositoryChecker {
   }
 
   private TaskPipeline.Completion readPack(PackStatus pack, long totalBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var first = download(pack);
     var file =
         first.error() == null ? first : download(pack); // it may have been altered in transit
@@ -241,7 +241,7 @@ public final class RepositoryChecker {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record PackDownload(byte[] content, @Nullable String error) {}
 
-  private PackDownload download(PackStatus pack) throws StorageSystemException {
+  private PackDownload download(PackStatus pack) throws StorageException {
     try {
       var file = repository.readPack(pack.id(), 0, pack.sizeBytes() + 1).orElse(new byte[0]);
       var problem = file.length < pack.sizeBytes() ? "is truncated" : "does not match its checksum";
@@ -256,7 +256,7 @@ public final class RepositoryChecker {
     return repository.damaged(FileKind.PACK.key(pack.id()), problem).getMessage();
   }
 
-  private void mark(FileKind kind, ResticId file, String message) throws StorageSystemException {
+  private void mark(FileKind kind, ResticId file, String message) throws StorageException {
     try {
       repository.markDamaged(file);
       reasons.put(kind.key(file), message);
@@ -272,12 +272,12 @@ public final class RepositoryChecker {
   /// be damaged.
   private void scan(
       SnapshotWalker walker, ResticSnapshot snapshot, BlobSet seen, Consumer<String> onDamage)
-      throws StorageSystemException {
+      throws StorageException {
     walker.walk(
         snapshot,
         new SnapshotWalker.BlobVisitor() {
           @Override
-          public boolean visit(BlobType type, ResticId id) throws StorageSystemException {
+          public boolean visit(BlobType type, ResticId id) throws StorageException {
             if (type == BlobType.TREE) {
               keepAlive();
             }
@@ -306,7 +306,7 @@ public final class RepositoryChecker {
           }
 
           @Override
-          public void onUnreadableTree(ResticId id, Damaged error) throws StorageSystemException {
+          public void onUnreadableTree(ResticId id, Damaged error) throws StorageException {
             var name = FileKind.PACK.key(index.locate(BlobType.TREE, id).getFirst().pack().id());
             reasons.putIfAbsent(name, error.getMessage());
             onDamage.accept(name);
@@ -324,7 +324,7 @@ public final class RepositoryChecker {
     return object;
   }
 
-  private void keepAlive() throws StorageSystemException {
+  private void keepAlive() throws StorageException {
     TaskPipeline.checkNotCancelled(progress);
     if (lock != null) {
       lock.renewIfDue();

@@ -1,13 +1,13 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -79,7 +79,7 @@ final class RepositoryLock implements AutoCloseable {
   }
 
   private RepositoryLock(ResticRepository repository, boolean exclusive, boolean evenIfFull)
-      throws StorageSystemException {
+      throws StorageException {
     this.repository = repository;
     this.exclusive = exclusive;
     this.evenIfFull = evenIfFull;
@@ -87,42 +87,40 @@ final class RepositoryLock implements AutoCloseable {
     id = tryWrite(renewedAt);
     try {
       checkOthers();
-    } catch (StorageSystemException failure) {
+    } catch (StorageException failure) {
       try (var _ = this) {
         throw failure;
       }
     }
   }
 
-  static RepositoryLock shared(ResticRepository repository) throws StorageSystemException {
+  static RepositoryLock shared(ResticRepository repository) throws StorageException {
     return new RepositoryLock(repository, false, false).startTimer();
   }
 
-  static RepositoryLock sharedEvenIfFull(ResticRepository repository)
-      throws StorageSystemException {
+  static RepositoryLock sharedEvenIfFull(ResticRepository repository) throws StorageException {
     return new RepositoryLock(repository, false, true).startTimer();
   }
 
-  static RepositoryLock exclusiveEvenIfFull(ResticRepository repository)
-      throws StorageSystemException {
+  static RepositoryLock exclusiveEvenIfFull(ResticRepository repository) throws StorageException {
     return new RepositoryLock(repository, true, true).startTimer();
   }
 
   synchronized void requireWritten() throws OutOfSpace {
     if (id == null) {
-      throw new OutOfSpace("%s is too full for a lock".formatted(repository.name()), 0);
+      throw new OutOfSpace("%s is too full for a lock".formatted(repository.name()));
     }
   }
 
   /// Fails if the lock is lost, without a request unless a renewal is due.
-  synchronized void renewIfDue() throws StorageSystemException {
+  synchronized void renewIfDue() throws StorageException {
     if (isLost || Duration.between(renewedAt, repository.now()).abs().compareTo(RENEW_AFTER) >= 0) {
       renew();
     }
   }
 
   /// Confirms that the lock has been held without interruption.
-  synchronized void renew() throws StorageSystemException {
+  synchronized void renew() throws StorageException {
     var now = repository.now();
     var previous = id;
     var next = tryWrite(now);
@@ -130,7 +128,7 @@ final class RepositoryLock implements AutoCloseable {
       id = next;
       try {
         checkOthers();
-      } catch (StorageSystemException e) {
+      } catch (StorageException e) {
         isLost = true;
         throw e;
       }
@@ -151,7 +149,7 @@ final class RepositoryLock implements AutoCloseable {
 
   /// Also works on an interrupted thread, or a cancelled operation would leave its lock.
   @Override
-  public synchronized void close() throws StorageSystemException {
+  public synchronized void close() throws StorageException {
     isClosed = true;
     timer.shutdown();
 
@@ -177,13 +175,13 @@ final class RepositoryLock implements AutoCloseable {
       if (!isClosed && !isLost) {
         renewIfDue();
       }
-    } catch (StorageSystemException _) {
+    } catch (StorageException _) {
       // The renewal stays due or the lock is lost, so the holder's own next call fails or succeeds
       // in its place.
     }
   }
 
-  private @Nullable ResticId tryWrite(Instant now) throws StorageSystemException {
+  private @Nullable ResticId tryWrite(Instant now) throws StorageException {
     try {
       return write(now);
     } catch (OutOfSpace e) {
@@ -194,7 +192,7 @@ final class RepositoryLock implements AutoCloseable {
     }
   }
 
-  private ResticId write(Instant now) throws StorageSystemException {
+  private ResticId write(Instant now) throws StorageException {
     return repository.save(
         FileKind.LOCK,
         Map.of(
@@ -213,7 +211,7 @@ final class RepositoryLock implements AutoCloseable {
   }
 
   /// A lock that is gone may have been renewed under another name, so the locks are listed again.
-  private void checkOthers() throws StorageSystemException {
+  private void checkOthers() throws StorageException {
     for (int scan = 0; scan < MAX_SCANS; scan++) {
       if (scanOthers()) {
         return;
@@ -223,7 +221,7 @@ final class RepositoryLock implements AutoCloseable {
   }
 
   /// Ages are measured by the store's clock, so the hosts' clocks need not agree.
-  private boolean scanOthers() throws StorageSystemException {
+  private boolean scanOthers() throws StorageException {
     var locks = repository.list(FileKind.LOCK);
     var own = locks.remove(id);
     if (own == null && id != null) {
@@ -253,7 +251,7 @@ final class RepositoryLock implements AutoCloseable {
     return complete;
   }
 
-  private Optional<Holder> holder(ResticId lock) throws StorageSystemException {
+  private Optional<Holder> holder(ResticId lock) throws StorageException {
     try {
       return repository.load(FileKind.LOCK, lock, Holder::read);
     } catch (Damaged _) {

@@ -4,13 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.common.text.UndecodableTextException;
 import io.lumeo.common.text.Utf8Text;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -34,10 +33,10 @@ public final class RepositoryPassword {
   /// content of a file or the output of a command is ignored.
   ///
   /// @param command a shell command that prints the password
-  /// @throws StorageSystemException if there is no source, it fails, or the password is empty
+  /// @throws StorageException if there is no source, it fails, or the password is empty
   public static String read(
       @Nullable Path file, @Nullable String command, Function<String, Optional<String>> environment)
-      throws StorageSystemException {
+      throws StorageException {
     if (command != null) {
       return fromCommand(command);
     }
@@ -68,7 +67,7 @@ public final class RepositoryPassword {
   }
 
   private static String fromEnvironment(Function<String, Optional<String>> environment)
-      throws StorageSystemException {
+      throws StorageException {
     var namedCommand = environment.apply("RESTIC_PASSWORD_COMMAND");
     var namedFile = environment.apply("RESTIC_PASSWORD_FILE");
     if (namedCommand.isPresent() || namedFile.isPresent()) {
@@ -81,16 +80,16 @@ public final class RepositoryPassword {
                 "the repository needs a password; set RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND or RESTIC_PASSWORD, a policy's passwordFile, or --password-file if the command has that option"));
   }
 
-  private static String fromFile(Path file) throws StorageSystemException {
+  private static String fromFile(Path file) throws StorageException {
     try (var in = Files.newInputStream(file)) {
       return decode(in.readNBytes(MAX_BYTES + 1), "password file " + file);
     } catch (IOException e) {
-      throw IoExceptionMapper.map("read the password file", e);
+      throw StorageException.withContext("read the password file", e);
     }
   }
 
   /// The command may prompt on the terminal. Its output fits into the pipe.
-  private static String fromCommand(String command) throws StorageSystemException {
+  private static String fromCommand(String command) throws StorageException {
     try {
       var process =
           new ProcessBuilder("sh", "-c", command)
@@ -109,7 +108,7 @@ public final class RepositoryPassword {
         process.destroyForcibly();
       }
     } catch (IOException e) {
-      throw IoExceptionMapper.map("run the password command", e);
+      throw StorageException.withContext("run the password command", e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new Cancelled("the password command was interrupted");

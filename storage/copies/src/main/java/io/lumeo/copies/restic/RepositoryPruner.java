@@ -1,15 +1,15 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.restic.BlobIndex.BlobLocation;
 import io.lumeo.copies.restic.BlobIndex.PackState;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -69,7 +69,7 @@ public final class RepositoryPruner {
       List<ResticSnapshot> snapshots,
       BlobIndex index,
       ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     this.repository = repository;
     this.lock = lock;
     this.index = index;
@@ -84,10 +84,9 @@ public final class RepositoryPruner {
 
   /// Computes what [#prune] would do.
   ///
-  /// @throws StorageSystemException if a snapshot is damaged, or the repository is locked
-  ///   exclusively
+  /// @throws StorageException if a snapshot is damaged, or the repository is locked exclusively
   public static PruneResult preview(ResticRepository repository, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try (var lock = RepositoryLock.sharedEvenIfFull(repository)) {
       var snapshots = readSnapshots(repository);
       try (var index = new BlobIndex(repository, BlobIndex.Mode.UNCACHED, progress)) {
@@ -101,7 +100,7 @@ public final class RepositoryPruner {
   /// @throws Busy if the repository is locked
   /// @throws Damaged if a snapshot lacks data, because a pack that seems unused may hold that
   public static PruneResult prune(ResticRepository repository, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     try (var lock = RepositoryLock.exclusiveEvenIfFull(repository)) {
       var snapshots = readSnapshots(repository);
       try (var index = new BlobIndex(repository, BlobIndex.Mode.UNCACHED, progress)) {
@@ -111,7 +110,7 @@ public final class RepositoryPruner {
   }
 
   private static List<ResticSnapshot> readSnapshots(ResticRepository repository)
-      throws StorageSystemException {
+      throws StorageException {
     var listing = repository.snapshots();
     for (var unreadable : listing.unreadable().entrySet()) {
       throw refusal(unreadable.getKey(), unreadable.getValue());
@@ -119,7 +118,7 @@ public final class RepositoryPruner {
     return SnapshotWalker.bySource(listing.snapshots());
   }
 
-  private void findUsedBlobs(List<ResticSnapshot> all) throws StorageSystemException {
+  private void findUsedBlobs(List<ResticSnapshot> all) throws StorageException {
     var walker = new SnapshotWalker(reader);
     int done = 0;
     for (var snapshot : all) {
@@ -128,7 +127,7 @@ public final class RepositoryPruner {
           snapshot,
           new SnapshotWalker.BlobVisitor() {
             @Override
-            public boolean visit(BlobType type, ResticId id) throws StorageSystemException {
+            public boolean visit(BlobType type, ResticId id) throws StorageException {
               var copies =
                   index.locate(type, id).stream()
                       .filter(copy -> copy.pack().state() != PackState.MISSING)
@@ -152,7 +151,7 @@ public final class RepositoryPruner {
   }
 
   /// A copy is read before another is given up for it.
-  private BlobLocation copyToKeep(List<BlobLocation> copies) throws StorageSystemException {
+  private BlobLocation copyToKeep(List<BlobLocation> copies) throws StorageException {
     for (var copy : copies.subList(0, copies.size() - 1)) {
       if (reader.intactBytes(copy).isPresent()) {
         return copy;
@@ -176,7 +175,7 @@ public final class RepositoryPruner {
     }
   }
 
-  private PruneResult run() throws StorageSystemException {
+  private PruneResult run() throws StorageException {
     var result = plannedResult();
     repository.store().reserve(0);
     confirmExclusive();
@@ -216,7 +215,7 @@ public final class RepositoryPruner {
   }
 
   /// Runs one round, and returns the packs that are no longer needed.
-  private Set<ResticId> copyUsedBlobs() throws StorageSystemException {
+  private Set<ResticId> copyUsedBlobs() throws StorageException {
     var copied = new HashSet<ResticId>();
     try (var packs =
             new PackWriter(repository, progress, pack -> live.put(pack.id(), pack.sizeBytes()));
@@ -238,7 +237,7 @@ public final class RepositoryPruner {
   }
 
   private TaskPipeline.Completion download(PackStatus pack, PackWriter target, Set<ResticId> copied)
-      throws StorageSystemException {
+      throws StorageException {
     var file = repository.readPackIfPossible(pack.id(), 0, pack.sizeBytes()).orElse(new byte[0]);
     var blobs = new LinkedHashMap<PackEntry, byte[]>();
     for (var blob : index.blobsOf(pack).stream().filter(used::contains).toList()) {
@@ -260,7 +259,7 @@ public final class RepositoryPruner {
 
   /// Packs leave the index before they are deleted, because restic trusts the index. If not even a
   /// lock or an index file fits, as few as possible are deleted first.
-  private void remove(Set<ResticId> packs) throws StorageSystemException {
+  private void remove(Set<ResticId> packs) throws StorageException {
     packs.forEach(live::remove);
     var remaining = new PriorityQueue<>(Comparator.comparingLong(this::storedBytes).reversed());
     remaining.addAll(packs);
@@ -280,14 +279,14 @@ public final class RepositoryPruner {
     deletePacks(remaining);
   }
 
-  private void deletePacks(Collection<ResticId> packs) throws StorageSystemException {
+  private void deletePacks(Collection<ResticId> packs) throws StorageException {
     confirmExclusive();
     delete(FileKind.PACK, packs);
     freedBytes += packs.stream().mapToLong(this::storedBytes).sum();
   }
 
   /// A whole backup may have run while the repository was too full for this lock.
-  private void confirmExclusive() throws StorageSystemException {
+  private void confirmExclusive() throws StorageException {
     lock.renew();
     if (!snapshots.containsAll(repository.list(FileKind.SNAPSHOT).keySet())) {
       throw new Busy(
@@ -299,7 +298,7 @@ public final class RepositoryPruner {
     return index.storedPacks().getOrDefault(pack, 0L);
   }
 
-  private void delete(FileKind kind, Collection<ResticId> files) throws StorageSystemException {
+  private void delete(FileKind kind, Collection<ResticId> files) throws StorageException {
     try (var requests = new TaskPipeline(ResticRepository.PARALLEL_REQUESTS, progress)) {
       int done = 0;
       for (var id : files) {

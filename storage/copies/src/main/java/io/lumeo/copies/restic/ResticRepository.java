@@ -2,6 +2,15 @@ package io.lumeo.copies.restic;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.OutOfSpace;
+import io.lumeo.block.StorageException.Unavailable;
+import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -10,15 +19,6 @@ import io.lumeo.common.text.Utf8Text;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Unreachable;
-import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -69,7 +69,7 @@ public final class ResticRepository {
   public record SnapshotListing(List<ResticSnapshot> snapshots, Map<ResticId, String> unreadable) {}
 
   private interface ObjectRead {
-    Optional<byte[]> run() throws StorageSystemException;
+    Optional<byte[]> run() throws StorageException;
   }
 
   /// Converts a JSON document.
@@ -98,30 +98,30 @@ public final class ResticRepository {
 
   /// Whether a store holds a repository.
   ///
-  /// @throws StorageSystemException if the store is inaccessible
-  public static boolean exists(ObjectStore store) throws StorageSystemException {
+  /// @throws StorageException if the store is inaccessible
+  public static boolean exists(ObjectStore store) throws StorageException {
     return store.getRange(CONFIG, 0, 1).isPresent();
   }
 
   /// Creates a repository, or completes an interrupted creation.
   ///
   /// @param store stays open, and is closed by the caller
-  /// @throws StorageSystemException if it already has a repository, or is inaccessible
+  /// @throws StorageException if it already has a repository, or is inaccessible
   public static ResticRepository create(ObjectStore store, String password, InstantSource clock)
-      throws StorageSystemException {
+      throws StorageException {
     return create(store, password, clock, ScryptCost.of(System.getProperty("lumeo.scryptCost")));
   }
 
   /// Creates a repository with another cost of guessing its password. Of two concurrent calls, at
   /// least one sees the other's key and gives up, so that a repository never has two master keys.
   ///
-  /// @throws StorageSystemException if the store already has a repository, or is inaccessible
+  /// @throws StorageException if the store already has a repository, or is inaccessible
   public static ResticRepository create(
       ObjectStore store, String password, InstantSource clock, ScryptCost cost)
-      throws StorageSystemException {
+      throws StorageException {
 
     if (exists(store)) {
-      throw new StorageSystemException.AlreadyExists(
+      throw new StorageException.AlreadyExists(
           "%s already has a repository".formatted(store.name()));
     }
     if (!list(store, FileKind.SNAPSHOT).isEmpty() || !list(store, FileKind.PACK).isEmpty()) {
@@ -159,7 +159,7 @@ public final class ResticRepository {
   /// @throws NotFound if the store has no repository
   /// @throws Denied if the password is wrong
   public static ResticRepository open(ObjectStore store, String password, InstantSource clock)
-      throws StorageSystemException {
+      throws StorageException {
     var config = store.get(CONFIG, FileKind.KEY.maxBytes);
     if (config.isEmpty()) {
       throw list(store, FileKind.SNAPSHOT).isEmpty()
@@ -201,8 +201,8 @@ public final class ResticRepository {
 
   /// Reads all snapshots, including those that restic created.
   ///
-  /// @throws StorageSystemException if the store is inaccessible
-  public SnapshotListing snapshots() throws StorageSystemException {
+  /// @throws StorageException if the store is inaccessible
+  public SnapshotListing snapshots() throws StorageException {
     var snapshots = new ArrayList<ResticSnapshot>();
     var unreadable = new HashMap<ResticId, String>();
     try (var requests = new TaskPipeline(PARALLEL_REQUESTS, ProgressMonitor.none())) {
@@ -227,7 +227,7 @@ public final class ResticRepository {
   /// Deletes snapshots. [RepositoryPruner] frees their data.
   ///
   /// @throws Busy if the repository is locked exclusively
-  public void forget(Collection<ResticId> snapshots) throws StorageSystemException {
+  public void forget(Collection<ResticId> snapshots) throws StorageException {
     try (var lock = RepositoryLock.sharedEvenIfFull(this)) {
       for (var id : snapshots) {
         lock.renewIfDue();
@@ -239,7 +239,7 @@ public final class ResticRepository {
   /// Removes the stale locks, or all, and returns their number.
   ///
   /// @throws Busy if a lock remains
-  public int removeLocks(boolean all) throws StorageSystemException {
+  public int removeLocks(boolean all) throws StorageException {
     var locks = list(FileKind.LOCK).values();
     if (all) {
       for (var lock : locks) {
@@ -264,12 +264,12 @@ public final class ResticRepository {
     return clock.instant();
   }
 
-  Map<ResticId, ObjectSummary> list(FileKind kind) throws StorageSystemException {
+  Map<ResticId, ObjectSummary> list(FileKind kind) throws StorageException {
     return list(store, kind);
   }
 
   /// Writes a lock, an index or a snapshot.
-  ResticId save(FileKind kind, Object json) throws StorageSystemException {
+  ResticId save(FileKind kind, Object json) throws StorageException {
     var plaintext = new ByteArrayOutputStream();
     plaintext.write(COMPRESSED);
     plaintext.writeBytes(Zstd.compress(Json.write(json), ZSTD_LEVEL));
@@ -281,8 +281,7 @@ public final class ResticRepository {
 
   /// Reads a lock, an index or a snapshot; empty if it does not exist. The name is verified too, or
   /// one valid file could stand in for another.
-  <T> Optional<T> load(FileKind kind, ResticId id, JsonReader<T> reader)
-      throws StorageSystemException {
+  <T> Optional<T> load(FileKind kind, ResticId id, JsonReader<T> reader) throws StorageException {
     var file = readVerified(kind, id);
     return file.isEmpty()
         ? Optional.empty()
@@ -290,7 +289,7 @@ public final class ResticRepository {
   }
 
   /// Reads a whole file; twice if necessary, because it may have been altered in transit.
-  Optional<byte[]> readVerified(FileKind kind, ResticId id) throws StorageSystemException {
+  Optional<byte[]> readVerified(FileKind kind, ResticId id) throws StorageException {
     for (int attempt = 0; attempt < 2; attempt++) {
       var file = read(kind.key(id), () -> store.get(kind.key(id), kind.maxBytes));
       if (file.isEmpty() || ResticId.of(file.get()).equals(id)) {
@@ -303,8 +302,7 @@ public final class ResticRepository {
   /// Reads a range of a pack; empty if the pack is missing.
   ///
   /// @throws Damaged if the range is unreadable
-  Optional<byte[]> readPack(ResticId id, long offset, long lengthBytes)
-      throws StorageSystemException {
+  Optional<byte[]> readPack(ResticId id, long offset, long lengthBytes) throws StorageException {
     var name = FileKind.PACK.key(id);
     var content = read(name, () -> store.getRange(name, offset, Math.toIntExact(lengthBytes)));
     if (content.isEmpty()) {
@@ -315,7 +313,7 @@ public final class ResticRepository {
 
   /// Like [#readPack], but also empty if the range is unreadable.
   Optional<byte[]> readPackIfPossible(ResticId id, long offset, long lengthBytes)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return readPack(id, offset, lengthBytes);
     } catch (Damaged _) {
@@ -325,11 +323,11 @@ public final class ResticRepository {
 
   /// Tells damage from an outage: an object is damaged if it keeps failing while another can be
   /// read.
-  private Optional<byte[]> read(String name, ObjectRead request) throws StorageSystemException {
+  private Optional<byte[]> read(String name, ObjectRead request) throws StorageException {
     for (boolean isRepeat = false; ; isRepeat = true) {
       try {
         return request.run();
-      } catch (CommandFailed | Denied | Unreachable failure) {
+      } catch (CommandFailed | Denied | Unavailable failure) {
         requireAccessible();
         if (isRepeat) {
           throw new Damaged(
@@ -339,9 +337,9 @@ public final class ResticRepository {
     }
   }
 
-  void requireAccessible() throws StorageSystemException {
+  void requireAccessible() throws StorageException {
     if (!exists(store)) {
-      throw new Unreachable(
+      throw new Unavailable(
           "the repository %s has disappeared; check that its disk is mounted, then try again"
               .formatted(name()));
     }
@@ -350,12 +348,12 @@ public final class ResticRepository {
   /// Sets aside the space that a prune needs to rewrite its first pack.
   ///
   /// @param usedBytes the size of all packs
-  void reserveSpace(long usedBytes) throws StorageSystemException {
+  void reserveSpace(long usedBytes) throws StorageException {
     store.reserve(Math.min(usedBytes / 8, PackWriter.PACK_BYTES));
   }
 
   /// Keeps later backups from relying on a pack or an index file.
-  void markDamaged(ResticId file) throws StorageSystemException {
+  void markDamaged(ResticId file) throws StorageException {
     try {
       store.put(FileKind.DAMAGE_MARKER.key(file), new byte[0]);
     } catch (OutOfSpace _) {
@@ -368,8 +366,7 @@ public final class ResticRepository {
     return new Damaged("%s/%s %s".formatted(name(), object, problem));
   }
 
-  private <T> T decode(String name, byte[] file, JsonReader<T> reader)
-      throws StorageSystemException {
+  private <T> T decode(String name, byte[] file, JsonReader<T> reader) throws StorageException {
     var structure = name() + "/" + name;
     byte[] json;
     try (var _ = JobMemory.reserve(file.length, structure)) {
@@ -418,7 +415,7 @@ public final class ResticRepository {
   ///
   /// @param mangledForms tried only if no key accepts the password itself
   private static UnlockedKey unlock(ObjectStore store, String password, List<String> mangledForms)
-      throws StorageSystemException {
+      throws StorageException {
     var intact = new HashSet<ResticId>();
     var keys = new ArrayList<>(list(store, FileKind.KEY).entrySet());
     keys.sort(Comparator.comparing(entry -> entry.getValue().modifiedAt()));
@@ -458,7 +455,7 @@ public final class ResticRepository {
 
   /// Objects with other names do not belong to the repository, and are neither read nor deleted.
   private static Map<ResticId, ObjectSummary> list(ObjectStore store, FileKind kind)
-      throws StorageSystemException {
+      throws StorageException {
     var files = new LinkedHashMap<ResticId, ObjectSummary>();
     var structure = "the listing of " + store.name();
     for (var object : store.list(kind.directory)) {

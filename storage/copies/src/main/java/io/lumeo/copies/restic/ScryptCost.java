@@ -1,6 +1,6 @@
 package io.lumeo.copies.restic;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import org.jspecify.annotations.Nullable;
 
 /// The parameters N, r and p of scrypt (RFC 7914).
@@ -11,12 +11,12 @@ public record ScryptCost(int n, int r, int p) {
   /// The cost for new repositories.
   ///
   /// @param setting the system property `lumeo.scryptCost`: the base-2 logarithm of N, from 4 to 18
-  static ScryptCost of(@Nullable String setting) throws StorageSystemException {
+  static ScryptCost of(@Nullable String setting) throws StorageException {
     if (setting == null) {
       return DEFAULT;
     }
     if (!setting.matches("[4-9]|1[0-8]")) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "the Java option -Dlumeo.scryptCost is '%s'; set it to a number from 4 to 18"
               .formatted(setting));
     }

@@ -1,7 +1,7 @@
 package io.lumeo.copies.restic;
 
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Damaged;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
@@ -18,9 +18,9 @@ final class SnapshotWalker {
   /// Receives the blobs of a snapshot.
   interface BlobVisitor {
     /// Returns whether to visit the children of a tree.
-    boolean visit(BlobType type, ResticId id) throws StorageSystemException;
+    boolean visit(BlobType type, ResticId id) throws StorageException;
 
-    void onUnreadableTree(ResticId id, Damaged error) throws StorageSystemException;
+    void onUnreadableTree(ResticId id, Damaged error) throws StorageException;
   }
 
   SnapshotWalker(BlobReader reader) {
@@ -36,7 +36,7 @@ final class SnapshotWalker {
         .toList();
   }
 
-  void walk(ResticSnapshot snapshot, BlobVisitor visitor) throws StorageSystemException {
+  void walk(ResticSnapshot snapshot, BlobVisitor visitor) throws StorageException {
     List<ResticId> longest = List.of();
     var trees = new ArrayDeque<>(List.of(snapshot.tree()));
     while (!trees.isEmpty()) {
@@ -49,8 +49,7 @@ final class SnapshotWalker {
     previous = longest;
   }
 
-  private List<TreeNode> children(ResticId tree, BlobVisitor visitor)
-      throws StorageSystemException {
+  private List<TreeNode> children(ResticId tree, BlobVisitor visitor) throws StorageException {
     if (visitor.visit(BlobType.TREE, tree)) {
       try {
         return reader.readTree(tree);
@@ -61,8 +60,7 @@ final class SnapshotWalker {
     return List.of();
   }
 
-  private void visitContent(List<ResticId> content, BlobVisitor visitor)
-      throws StorageSystemException {
+  private void visitContent(List<ResticId> content, BlobVisitor visitor) throws StorageException {
     for (int at = 0; at < content.size(); at++) {
       var blob = content.get(at);
       boolean isRepeat =

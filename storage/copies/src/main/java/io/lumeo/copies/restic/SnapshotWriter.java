@@ -2,14 +2,13 @@ package io.lumeo.copies.restic;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.objects.ObjectLockRequest;
 import io.lumeo.copies.restic.BlobIndex.BlobLocation;
 import io.lumeo.copies.restic.BlobIndex.PackState;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -51,7 +50,7 @@ public final class SnapshotWriter implements AutoCloseable {
   private final Set<PackStatus> used = new HashSet<>();
 
   private SnapshotWriter(ResticRepository repository, RepositoryLock lock, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     this.repository = repository;
     this.lock = lock;
     this.progress = progress;
@@ -64,13 +63,13 @@ public final class SnapshotWriter implements AutoCloseable {
   /// Locks the repository and reads its index.
   ///
   /// @param progress signals cancellation
-  /// @throws StorageSystemException.Busy if the repository is locked exclusively
+  /// @throws StorageException.Busy if the repository is locked exclusively
   public static SnapshotWriter open(ResticRepository repository, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var lock = RepositoryLock.shared(repository);
     try {
       return new SnapshotWriter(repository, lock, progress);
-    } catch (StorageSystemException | RuntimeException failure) {
+    } catch (StorageException | RuntimeException failure) {
       try (lock) {
         throw failure;
       }
@@ -90,8 +89,8 @@ public final class SnapshotWriter implements AutoCloseable {
   /// Declares that the snapshot refers to an existing data blob.
   ///
   /// @return false if the blob is gone or its pack is damaged; it must then be saved again
-  /// @throws StorageSystemException if the index must be read again, and that fails
-  public boolean reuse(ResticId blob) throws StorageSystemException {
+  /// @throws StorageException if the index must be read again, and that fails
+  public boolean reuse(ResticId blob) throws StorageException {
     return reuse(BlobType.DATA, blob);
   }
 
@@ -100,9 +99,8 @@ public final class SnapshotWriter implements AutoCloseable {
   /// @param content not empty, and not modified afterwards
   /// @param onSaved receives its ID on the caller's thread, in order, and before [#awaitIds]
   ///   returns
-  /// @throws StorageSystemException if an upload has failed, the lock is lost, or the work is
-  ///   cancelled
-  public void save(byte[] content, Consumer<ResticId> onSaved) throws StorageSystemException {
+  /// @throws StorageException if an upload has failed, the lock is lost, or the work is cancelled
+  public void save(byte[] content, Consumer<ResticId> onSaved) throws StorageException {
     lock.renewIfDue();
     encoders.submit(() -> {
       var id = ResticId.of(content);
@@ -126,8 +124,8 @@ public final class SnapshotWriter implements AutoCloseable {
 
   /// Waits until every call of [#save] has reported its ID.
   ///
-  /// @throws StorageSystemException if an upload has failed or the work is cancelled
-  public void awaitIds() throws StorageSystemException {
+  /// @throws StorageException if an upload has failed or the work is cancelled
+  public void awaitIds() throws StorageException {
     encoders.awaitAll();
   }
 
@@ -135,8 +133,8 @@ public final class SnapshotWriter implements AutoCloseable {
   ///
   /// @param nodes whose blobs were all saved or [reused][#reuse] by this writer
   /// @param time the modification time of its entries
-  /// @throws StorageSystemException if an upload has failed or the work is cancelled
-  public ResticId saveTree(List<TreeNode> nodes, Instant time) throws StorageSystemException {
+  /// @throws StorageException if an upload has failed or the work is cancelled
+  public ResticId saveTree(List<TreeNode> nodes, Instant time) throws StorageException {
     var digest = Sha256.newDigest();
     var length = new AtomicLong();
     byte[] sealed;
@@ -154,11 +152,10 @@ public final class SnapshotWriter implements AutoCloseable {
   /// Completes the uploads and then writes the snapshot, unless an equal one exists.
   ///
   /// @param path what the snapshot holds; restic groups snapshots by host and path
-  /// @throws StorageSystemException if an upload has failed, the lock is lost, or the work is
-  ///   cancelled
+  /// @throws StorageException if an upload has failed, the lock is lost, or the work is cancelled
   public ResticSnapshot commit(
       ResticId tree, Instant time, String host, String path, List<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     awaitIds();
     for (var pack : usedPacks()) {
       if (pack.state() == PackState.UNINDEXED) {
@@ -205,9 +202,8 @@ public final class SnapshotWriter implements AutoCloseable {
 
   /// Protects with Object Lock everything that is needed to restore the committed snapshot.
   ///
-  /// @throws StorageSystemException if the store has no Object Lock or rejects a request
-  public void retain(ResticSnapshot snapshot, ObjectLockRequest retention)
-      throws StorageSystemException {
+  /// @throws StorageException if the store has no Object Lock or rejects a request
+  public void retain(ResticSnapshot snapshot, ObjectLockRequest retention) throws StorageException {
     var retainer = repository.store().retainer(retention);
     var sizes = new LinkedHashMap<String, Long>();
     sizes.put(ResticRepository.CONFIG, 0L);
@@ -240,9 +236,9 @@ public final class SnapshotWriter implements AutoCloseable {
 
   /// Stops the uploads and releases the lock.
   ///
-  /// @throws StorageSystemException if the lock cannot be deleted
+  /// @throws StorageException if the lock cannot be deleted
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     try (lock;
         index;
         packs) {
@@ -251,7 +247,7 @@ public final class SnapshotWriter implements AutoCloseable {
   }
 
   /// A verification can run at the same time as a backup.
-  private void requireNoNewDamage() throws StorageSystemException {
+  private void requireNoNewDamage() throws StorageException {
     var markers = repository.list(FileKind.DAMAGE_MARKER);
     for (var pack : usedPacks()) {
       if (markers.containsKey(pack.id())) {
@@ -264,7 +260,7 @@ public final class SnapshotWriter implements AutoCloseable {
   /// The buffer is sized in advance and encrypted without a copy, because it can take 80 MB.
   private byte[] encodeTree(
       List<TreeNode> nodes, Instant time, MessageDigest digest, AtomicLong length)
-      throws StorageSystemException {
+      throws StorageException {
     var compressed =
         new ByteArrayOutputStream(
             nodes.stream().mapToInt(node -> COMPRESSED_ID_BYTES * node.content().size()).sum()) {
@@ -285,7 +281,7 @@ public final class SnapshotWriter implements AutoCloseable {
             }
           });
     } catch (IOException e) {
-      throw IoExceptionMapper.map("compress a tree", e);
+      throw StorageException.withContext("compress a tree", e);
     }
     return compressed.encrypt();
   }
@@ -300,11 +296,11 @@ public final class SnapshotWriter implements AutoCloseable {
   }
 
   /// Returns whether the caller must upload the blob.
-  private synchronized boolean claim(ResticId blob) throws StorageSystemException {
+  private synchronized boolean claim(ResticId blob) throws StorageException {
     return !reuse(blob) && pending.add(blob);
   }
 
-  private synchronized boolean reuse(BlobType type, ResticId blob) throws StorageSystemException {
+  private synchronized boolean reuse(BlobType type, ResticId blob) throws StorageException {
     var pack =
         index.locate(type, blob).stream()
             .findFirst()
@@ -314,7 +310,7 @@ public final class SnapshotWriter implements AutoCloseable {
     return pack.isPresent();
   }
 
-  private synchronized void onUploaded(Pack pack) throws StorageSystemException {
+  private synchronized void onUploaded(Pack pack) throws StorageException {
     index.add(pack);
     used.add(new PackStatus(pack.id(), pack.sizeBytes(), PackState.INDEXED));
     pack.entries().forEach(entry -> pending.remove(entry.id()));

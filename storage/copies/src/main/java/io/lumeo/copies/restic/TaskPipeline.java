@@ -1,8 +1,8 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.content.JobMemory;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -33,8 +33,8 @@ public final class TaskPipeline implements AutoCloseable {
   public interface Task {
     /// Runs the task.
     ///
-    /// @throws StorageSystemException to fail the call that awaits it
-    Completion run() throws StorageSystemException;
+    /// @throws StorageException to fail the call that awaits it
+    Completion run() throws StorageException;
   }
 
   /// A callback that runs on the caller's thread after its task.
@@ -42,8 +42,8 @@ public final class TaskPipeline implements AutoCloseable {
   public interface Completion {
     /// Handles the task's result.
     ///
-    /// @throws StorageSystemException to fail the call that awaits it
-    void complete() throws StorageSystemException;
+    /// @throws StorageException to fail the call that awaits it
+    void complete() throws StorageException;
   }
 
   /// @param limit the number of tasks that run at once
@@ -63,8 +63,8 @@ public final class TaskPipeline implements AutoCloseable {
 
   /// Starts a task, first waiting for the oldest one if the limit is reached.
   ///
-  /// @throws StorageSystemException if an earlier task has failed, or the work is cancelled
-  public void submit(Task task) throws StorageSystemException {
+  /// @throws StorageException if an earlier task has failed, or the work is cancelled
+  public void submit(Task task) throws StorageException {
     checkNotCancelled(progress);
     if (running.size() == limit) {
       awaitOldest().complete();
@@ -80,8 +80,8 @@ public final class TaskPipeline implements AutoCloseable {
 
   /// Waits for all tasks.
   ///
-  /// @throws StorageSystemException if one has failed, or the work is cancelled
-  public void awaitAll() throws StorageSystemException {
+  /// @throws StorageException if one has failed, or the work is cancelled
+  public void awaitAll() throws StorageException {
     while (!running.isEmpty()) {
       awaitOldest().complete();
     }
@@ -103,7 +103,7 @@ public final class TaskPipeline implements AutoCloseable {
     }
   }
 
-  private Completion awaitOldest() throws StorageSystemException {
+  private Completion awaitOldest() throws StorageException {
     var oldest = running.removeFirst();
     while (true) {
       try {
@@ -111,7 +111,7 @@ public final class TaskPipeline implements AutoCloseable {
       } catch (TimeoutException _) {
         checkNotCancelled(progress);
       } catch (ExecutionException e) {
-        if (e.getCause() instanceof StorageSystemException failure) {
+        if (e.getCause() instanceof StorageException failure) {
           throw failure;
         }
         throw new IllegalStateException(e.getCause());

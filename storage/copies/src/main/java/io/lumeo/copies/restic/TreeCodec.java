@@ -1,7 +1,7 @@
 package io.lumeo.copies.restic;
 
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.json.InvalidJsonException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.JobMemory;
 import java.io.InputStream;
 import java.io.OutputStream;

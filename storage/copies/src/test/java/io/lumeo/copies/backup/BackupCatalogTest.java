@@ -3,8 +3,8 @@ package io.lumeo.copies.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.restic.BlobReader;
-import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ class BackupCatalogTest {
     assertThat(backUp("state/" + FILE).counters()).hasSize(1);
     assertThat(warnings).hasSize(2);
     assertThatThrownBy(() -> catalog("state/" + FILE).inherit(written))
-        .isInstanceOf(StorageSystemException.class);
+        .isInstanceOf(StorageException.class);
   }
 
   @Test
@@ -76,12 +76,12 @@ class BackupCatalogTest {
     catalog.remember(first.name(), catalog.requireExpected(first).orElseThrow());
 
     assertThatThrownBy(() -> catalog.requireExpected(second))
-        .isInstanceOf(StorageSystemException.Refused.class);
+        .isInstanceOf(StorageException.Refused.class);
     catalog.remember(second.name(), BackupCatalog.idOf(second).orElseThrow());
     assertThat(catalog.requireExpected(first)).isNotEqualTo(catalog.requireExpected(second));
     first.delete("config");
     assertThatThrownBy(() -> catalog.requireExpected(first))
-        .isInstanceOf(StorageSystemException.NotFound.class);
+        .isInstanceOf(StorageException.NotFound.class);
   }
 
   @Test
@@ -121,7 +121,7 @@ class BackupCatalogTest {
     assertThat(manifest.propertiesOf(backup)).contains(properties);
   }
 
-  private BackupVersion backUp(String state) throws StorageSystemException {
+  private BackupVersion backUp(String state) throws StorageException {
     written.add(catalog(state).begin("backup " + written.size(), written, List.of()));
     return written.getLast();
   }

@@ -6,6 +6,12 @@ import static io.lumeo.copies.backup.BackupFixture.QUIET;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.copies.objects.InMemoryObjectStore;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
@@ -13,12 +19,6 @@ import io.lumeo.copies.restic.RepositoryPruner;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ResticSnapshot;
 import io.lumeo.copies.restic.SnapshotWriter;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -45,12 +45,12 @@ class BackupFaultTest {
   private Volume tuesday;
 
   private interface Operation {
-    void run() throws StorageSystemException;
+    void run() throws StorageException;
   }
 
   /// Monday is backed up, and Tuesday shares one of its slots.
   @BeforeEach
-  void create() throws StorageSystemException {
+  void create() throws StorageException {
     it = new BackupFixture(3 * MIB);
     it.store.cacheIn(cache);
     for (long at = 0; at < 3 * MIB; at += 512 * KIB) {
@@ -249,7 +249,7 @@ class BackupFaultTest {
       damage(object, damage);
       if (object.equals("config") || object.startsWith("keys/")) {
         assertThatThrownBy(() -> ResticRepository.open(it.store, BackupFixture.PASSWORD, it.store))
-            .isInstanceOf(StorageSystemException.class);
+            .isInstanceOf(StorageException.class);
         continue;
       }
       var affected = it.verify().affectedIds();
@@ -268,9 +268,9 @@ class BackupFaultTest {
 
   @Test
   void anOutageIsNotDamage() throws Exception {
-    it.store.once("get data/", _ -> failReads("", new Unreachable("the network is down")));
+    it.store.once("get data/", _ -> failReads("", new Unavailable("the network is down")));
 
-    assertThatThrownBy(it::verify).isInstanceOf(Unreachable.class);
+    assertThatThrownBy(it::verify).isInstanceOf(Unavailable.class);
     assertThat(it.store.keys("damaged/")).isEmpty();
   }
 
@@ -352,13 +352,13 @@ class BackupFaultTest {
     assertThat(result.lost()).containsExactly(new VolumeRange(0, 512 * KIB));
   }
 
-  private String largestPack() throws StorageSystemException {
+  private String largestPack() throws StorageException {
     return Collections.max(
             it.store.list("data/"), Comparator.comparingLong(ObjectSummary::sizeBytes))
         .key();
   }
 
-  private void failReads(String prefix, StorageSystemException error) {
+  private void failReads(String prefix, StorageException error) {
     it.store.always(call -> {
       if (call.startsWith("get " + prefix)) {
         throw error;
@@ -366,14 +366,14 @@ class BackupFaultTest {
     });
   }
 
-  private void damage(String object, String kind) throws StorageSystemException {
+  private void damage(String object, String kind) throws StorageException {
     var content = it.store.get(object, Integer.MAX_VALUE).orElseThrow();
     switch (kind) {
       case "missing" -> it.store.delete(object);
       case "truncated" -> it.store.put(object, Arrays.copyOf(content, content.length / 2));
       case "bad sector" -> failReads(object, new CommandFailed("Input/output error"));
       case "denied" -> failReads(object, new Denied("permission denied"));
-      case "server error" -> failReads(object, new Unreachable("500 InternalError"));
+      case "server error" -> failReads(object, new Unavailable("500 InternalError"));
       default -> {
         content[content.length / 3] ^= 1;
         it.store.put(object, content);
@@ -383,7 +383,7 @@ class BackupFaultTest {
 
   /// Fails all requests from the first write on, then from the second, and so on.
   private void crashEverywhere(InMemoryObjectStore start, Operation operation, Operation afterwards)
-      throws StorageSystemException {
+      throws StorageException {
     for (int survived = 0; ; survived++) {
       it.use(start);
       var left = new AtomicInteger(survived);
@@ -392,14 +392,14 @@ class BackupFaultTest {
                 ? left.decrementAndGet()
                 : left.get())
             < 0) {
-          throw new StorageSystemException.Unreachable("crashed");
+          throw new StorageException.Unavailable("crashed");
         }
       });
       try {
         operation.run();
         assertThat(survived).isGreaterThan(5);
         return;
-      } catch (StorageSystemException.Unreachable _) {
+      } catch (StorageException.Unavailable _) {
         it.store.always(_ -> {});
         it.store.advance(Duration.ofMinutes(31));
         afterwards.run();

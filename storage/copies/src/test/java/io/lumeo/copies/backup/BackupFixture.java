@@ -3,6 +3,7 @@ package io.lumeo.copies.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyResult;
@@ -11,7 +12,6 @@ import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.copies.restic.RepositoryPruner;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ScryptCost;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -38,7 +38,7 @@ final class BackupFixture {
   final InMemoryStorageSystem host = newHost("here");
   final String home;
 
-  BackupFixture(long sizeBytes) throws StorageSystemException {
+  BackupFixture(long sizeBytes) throws StorageException {
     home = host.thinVolume("thin", "home", sizeBytes);
   }
 
@@ -49,7 +49,7 @@ final class BackupFixture {
   }
 
   /// Continues with a copy of a store.
-  void use(InMemoryObjectStore original) throws StorageSystemException {
+  void use(InMemoryObjectStore original) throws StorageException {
     store = original.copy();
     repository = ResticRepository.open(store, PASSWORD, store);
   }
@@ -58,23 +58,22 @@ final class BackupFixture {
     host.overwrite(home, new VolumeRange(offset, lengthBytes));
   }
 
-  Volume snapshot(String name) throws StorageSystemException {
+  Volume snapshot(String name) throws StorageException {
     store.advance(Duration.ofMinutes(1));
     APPLIER.apply(host, new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>()));
     return host.contents().volume("vg/" + name).orElseThrow();
   }
 
-  SnapshotUploader.UploadResult backUp(Volume snapshot) throws StorageSystemException {
+  SnapshotUploader.UploadResult backUp(Volume snapshot) throws StorageException {
     return new SnapshotUploader(host, host.contents(), snapshot, repository)
         .upload(new SnapshotUploader.UploadOptions(snapshot.name(), null, null), APPLIER, QUIET);
   }
 
-  BackupImage image(String name) throws StorageSystemException {
+  BackupImage image(String name) throws StorageException {
     return BackupImage.open(repository, BackupListing.read(repository).find(name), QUIET);
   }
 
-  SnapshotDownloader downloader(String name, InMemoryStorageSystem target)
-      throws StorageSystemException {
+  SnapshotDownloader downloader(String name, InMemoryStorageSystem target) throws StorageException {
     return new SnapshotDownloader(
         image(name),
         target,
@@ -83,13 +82,12 @@ final class BackupFixture {
         QUIET);
   }
 
-  SnapshotCopyResult restore(String name, InMemoryStorageSystem target)
-      throws StorageSystemException {
+  SnapshotCopyResult restore(String name, InMemoryStorageSystem target) throws StorageException {
     return downloader(name, target).download("restored-" + name.replace('@', '-'), APPLIER);
   }
 
   /// Restores a snapshot's backup on a new host, and compares it.
-  void assertRestores(Volume snapshot) throws StorageSystemException {
+  void assertRestores(Volume snapshot) throws StorageException {
     var target = newHost("there");
     assertThat(
             host.hasSameContent(
@@ -97,24 +95,24 @@ final class BackupFixture {
         .isTrue();
   }
 
-  void forget(String name) throws StorageSystemException {
+  void forget(String name) throws StorageException {
     repository.forget(List.of(BackupListing.read(repository).find(name).resticId()));
   }
 
-  RepositoryPruner.PruneResult prune() throws StorageSystemException {
+  RepositoryPruner.PruneResult prune() throws StorageException {
     return RepositoryPruner.prune(repository, QUIET);
   }
 
-  VerificationReport verify() throws StorageSystemException {
+  VerificationReport verify() throws StorageException {
     return VerificationReport.run(repository, _ -> true, DataSample.ALL, QUIET);
   }
 
   /// All bytes of a small snapshot.
-  byte[] content(Volume snapshot) throws StorageSystemException {
+  byte[] content(Volume snapshot) throws StorageException {
     return content(host, snapshot);
   }
 
-  static byte[] content(InMemoryStorageSystem host, Volume snapshot) throws StorageSystemException {
+  static byte[] content(InMemoryStorageSystem host, Volume snapshot) throws StorageException {
     var content = new byte[(int) snapshot.sizeBytes()];
     var all = List.of(new VolumeRange(0, content.length));
     SlotReader.read(
@@ -126,7 +124,7 @@ final class BackupFixture {
     return content;
   }
 
-  byte[] read(String name) throws StorageSystemException, IOException {
+  byte[] read(String name) throws IOException {
     try (var cache = new MemoryDevice(2 * MIB);
         var device = new BackupDevice(image(name), cache)) {
       var content = new byte[(int) device.sizeBytes()];

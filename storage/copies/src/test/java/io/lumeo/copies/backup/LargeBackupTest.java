@@ -2,12 +2,12 @@ package io.lumeo.copies.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.testing.ExternalTool;
@@ -70,7 +70,7 @@ class LargeBackupTest {
   static final class SyntheticBackup {
     private SyntheticBackup() {}
 
-    static void main(String[] arguments) throws StorageSystemException {
+    static void main(String[] arguments) throws StorageException {
       var layout = new ImageLayout(Long.parseLong(arguments[1]), Integer.parseInt(arguments[2]));
       long stride = Long.parseLong(arguments[3]);
       var it = new BackupFixture(layout.sizeBytes());

@@ -7,9 +7,9 @@ import static io.lumeo.copies.backup.BackupFixture.QUIET;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -113,7 +113,7 @@ class PoolScrubberTest {
         .hasMessageContaining("scrub their data themselves");
   }
 
-  private ScrubReport scrub(ScrubMode mode) throws StorageSystemException {
+  private ScrubReport scrub(ScrubMode mode) throws StorageException {
     return new PoolScrubber(
             fixture.host,
             fixture.host.contents().pool("thin").orElseThrow(),

@@ -9,11 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.restic.ResticId;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.RecordCopy;
@@ -35,7 +34,7 @@ class VolumeBackupTest {
   private BackupFixture it;
 
   @BeforeEach
-  void create() throws StorageSystemException {
+  void create() throws StorageException {
     it = new BackupFixture(16 * MIB + 64 * KIB);
     it.write(0, MIB);
     it.write(4 * MIB, MIB);
@@ -124,11 +123,11 @@ class VolumeBackupTest {
                     "monday",
                     (system, change) -> {
                       if (change instanceof Change.SealCopy) {
-                        throw new StorageSystemException.Unreachable("the host is down");
+                        throw new StorageException.Unavailable("the host is down");
                       }
                       return APPLIER.apply(system, change);
                     }))
-        .isInstanceOf(StorageSystemException.Unreachable.class);
+        .isInstanceOf(StorageException.Unavailable.class);
     var partial = target.contents().volumes().getFirst();
     target.corrupt(partial.uuid(), 0);
 

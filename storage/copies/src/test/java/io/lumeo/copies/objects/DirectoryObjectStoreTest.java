@@ -3,10 +3,10 @@ package io.lumeo.copies.objects;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;

@@ -1,7 +1,7 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
-import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +26,7 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
 
   /// Receives `put KEY` before the call takes effect, and `did put KEY` afterwards.
   public interface Hook {
-    void at(String call) throws StorageSystemException;
+    void at(String call) throws StorageException;
   }
 
   public void always(Hook wanted) {
@@ -90,28 +90,28 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
   }
 
   @Override
-  public void put(String key, byte[] content) throws StorageSystemException {
+  public void put(String key, byte[] content) throws StorageException {
     hook.at("put " + key);
     if (usedBytes() + content.length > capacityBytes) {
-      throw new StorageSystemException.OutOfSpace("the store is full", 0);
+      throw new StorageException.OutOfSpace("the store is full");
     }
     objects.put(key, new StoredObject(content.clone(), now));
     hook.at("did put " + key);
   }
 
   @Override
-  public Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException {
+  public Optional<byte[]> get(String key, int maxBytes) throws StorageException {
     hook.at("get " + key);
     var content = Optional.ofNullable(objects.get(key)).map(StoredObject::content);
     if (content.isPresent() && content.get().length > maxBytes) {
-      throw new StorageSystemException.Damaged(key + " is too large");
+      throw new StorageException.Damaged(key + " is too large");
     }
     return content.map(byte[]::clone);
   }
 
   @Override
   public Optional<byte[]> getRange(String key, long offset, int lengthBytes)
-      throws StorageSystemException {
+      throws StorageException {
     hook.at("get " + key);
     return Optional.ofNullable(objects.get(key))
         .map(StoredObject::content)
@@ -123,7 +123,7 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
   }
 
   @Override
-  public List<ObjectSummary> list(String prefix) throws StorageSystemException {
+  public List<ObjectSummary> list(String prefix) throws StorageException {
     hook.at("list " + prefix);
     return objects.entrySet().stream()
         .filter(one -> one.getKey().startsWith(prefix))
@@ -133,7 +133,7 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
   }
 
   @Override
-  public void delete(String key) throws StorageSystemException {
+  public void delete(String key) throws StorageException {
     hook.at("delete " + key);
     objects.remove(key);
     hook.at("did delete " + key);

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -74,7 +74,7 @@ class S3ObjectStoreTest {
   private record ScriptedResponse(int status, String body) {}
 
   @BeforeEach
-  void start() throws IOException, StorageSystemException {
+  void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     server.createContext("/", this::answer);
     server.start();
@@ -148,11 +148,11 @@ endpoint_url = %s
           }
         });
 
-    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(StorageSystemException.Damaged.class);
+    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(StorageException.Damaged.class);
   }
 
   @Test
-  void aStalledResponseTimesOut() throws StorageSystemException {
+  void aStalledResponseTimesOut() throws StorageException {
     server.createContext(
         "/backups/",
         exchange -> {
@@ -168,7 +168,7 @@ endpoint_url = %s
             Duration.ofMillis(50),
             new OutageWaiter(Duration.ZERO, nanos::get, nanos::addAndGet),
             RateLimiter.unlimited())) {
-      assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
+      assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unavailable.class);
     }
   }
 
@@ -192,7 +192,7 @@ endpoint_url = %s
               TestTimeouts.HANG,
               outage,
               RateLimiter.unlimited())) {
-        assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
+        assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unavailable.class);
       }
       return request.get().replaceAll("^CONNECT |:443 .*", "");
     }
@@ -203,14 +203,14 @@ endpoint_url = %s
     server.stop(0);
 
     assertThatThrownBy(() -> store.get("k", 1))
-        .isInstanceOf(Unreachable.class)
+        .isInstanceOf(Unavailable.class)
         .hasMessageContaining("Connection refused")
         .hasMessageNotContaining("Exception");
     assertThat(nanos).as("a wrong address fails without waiting").hasValue(0);
   }
 
   @Test
-  void retriesTransientErrorsUpToALimit() throws StorageSystemException {
+  void retriesTransientErrorsUpToALimit() throws StorageException {
     answers.addAll(
         List.of(
             error(503, "SlowDown"),
@@ -221,7 +221,7 @@ endpoint_url = %s
     assertThat(asked).hasSize(4).containsOnly("GET /backups/a%2Bb/k");
 
     assertThatThrownBy(() -> store.put("k", new byte[1]))
-        .isInstanceOf(Unreachable.class)
+        .isInstanceOf(Unavailable.class)
         .hasMessageContaining("repeatedly")
         .hasMessageContaining("500 InternalError");
   }
@@ -244,8 +244,8 @@ endpoint_url = %s
     assertThat(store.get("k", 1)).isEmpty();
     server.stop(0);
 
-    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(Unreachable.class);
-    assertThatThrownBy(() -> store.delete("lock")).isInstanceOf(Unreachable.class);
+    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(Unavailable.class);
+    assertThatThrownBy(() -> store.delete("lock")).isInstanceOf(Unavailable.class);
     assertThat(nanos).hasValue(OutageWaiter.DEFAULT_LIMIT.toNanos());
   }
 
@@ -254,15 +254,14 @@ endpoint_url = %s
     answers.add(error(403, "QuotaExceeded"));
 
     assertThatThrownBy(() -> store.put("k", new byte[1]))
-        .isInstanceOf(StorageSystemException.OutOfSpace.class);
+        .isInstanceOf(StorageException.OutOfSpace.class);
   }
 
   @Test
   void theWaitCanBeCancelled() {
     store.reportRetriesTo(monitor(true));
 
-    assertThatThrownBy(() -> store.get("k", 1))
-        .isInstanceOf(StorageSystemException.Cancelled.class);
+    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(StorageException.Cancelled.class);
   }
 
   @ParameterizedTest
@@ -354,7 +353,7 @@ endpoint_url = %s
   }
 
   @Test
-  void onlyAMissingKeyReturnsEmpty() throws StorageSystemException {
+  void onlyAMissingKeyReturnsEmpty() throws StorageException {
     answers.addAll(List.of(error(404, "NoSuchKey"), error(404, "NoSuchKey")));
     assertThat(store.get("k", 1)).isEmpty();
     store.delete("k");
@@ -365,7 +364,7 @@ endpoint_url = %s
   }
 
   @Test
-  void aListingIsFollowedToItsEndOrRefused() throws StorageSystemException {
+  void aListingIsFollowedToItsEndOrRefused() throws StorageException {
     var more = "<IsTruncated>true</IsTruncated>";
     var end = "<IsTruncated>false</IsTruncated>";
     answers.add(page("a+b/c/1", more + "<NextContinuationToken>t/ &amp;=</NextContinuationToken>"));

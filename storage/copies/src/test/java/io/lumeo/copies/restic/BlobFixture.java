@@ -2,9 +2,9 @@ package io.lumeo.copies.restic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStore;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 record BlobFixture(ResticRepository repository, int blobBytes) {
   static final ProgressMonitor QUIET = ProgressMonitor.none();
 
-  static BlobFixture create(ObjectStore store, int blobBytes) throws StorageSystemException {
+  static BlobFixture create(ObjectStore store, int blobBytes) throws StorageException {
     return new BlobFixture(
         ResticRepository.create(
             store,
@@ -25,7 +25,7 @@ record BlobFixture(ResticRepository repository, int blobBytes) {
         blobBytes);
   }
 
-  ResticSnapshot backUp(IntStream numbers) throws StorageSystemException {
+  ResticSnapshot backUp(IntStream numbers) throws StorageException {
     try (var writer = SnapshotWriter.open(repository, QUIET)) {
       var ids = new ResticIdList();
       for (int number : numbers.toArray()) {
@@ -45,14 +45,14 @@ record BlobFixture(ResticRepository repository, int blobBytes) {
     return content;
   }
 
-  void assertReads(ResticSnapshot snapshot) throws StorageSystemException {
+  void assertReads(ResticSnapshot snapshot) throws StorageException {
     var reader = BlobReader.open(repository, QUIET);
     for (var id : reader.readTree(snapshot.tree()).getFirst().content()) {
       assertThat(ResticId.of(reader.readData(id))).isEqualTo(id);
     }
   }
 
-  void assertIntact() throws StorageSystemException {
+  void assertIntact() throws StorageException {
     assertThat(
             RepositoryChecker.check(
                     repository, _ -> true, RepositoryChecker.DataSample.ALL, (_, _) -> {}, QUIET)
@@ -60,11 +60,11 @@ record BlobFixture(ResticRepository repository, int blobBytes) {
         .isEmpty();
   }
 
-  void forget(ResticSnapshot snapshot) throws StorageSystemException {
+  void forget(ResticSnapshot snapshot) throws StorageException {
     repository.forget(List.of(snapshot.id()));
   }
 
-  long prune() throws StorageSystemException {
+  long prune() throws StorageException {
     return RepositoryPruner.prune(repository, QUIET).freedBytes();
   }
 }

@@ -4,10 +4,10 @@ import static java.util.stream.IntStream.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.copies.objects.InMemoryObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.testing.rig.SmallTmpfs;
 import java.nio.file.Path;
 import java.util.Optional;

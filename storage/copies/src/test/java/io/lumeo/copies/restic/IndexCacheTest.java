@@ -3,8 +3,8 @@ package io.lumeo.copies.restic;
 import static java.util.stream.IntStream.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.objects.InMemoryObjectStore;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ class IndexCacheTest {
   private ResticSnapshot first;
 
   @BeforeEach
-  void create() throws StorageSystemException {
+  void create() throws StorageException {
     cache = directory.resolve("a cache?");
     store.cacheIn(cache);
     it = BlobFixture.create(store, 100);

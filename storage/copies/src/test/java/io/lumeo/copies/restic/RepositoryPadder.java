@@ -3,7 +3,6 @@ package io.lumeo.copies.restic;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -23,7 +22,7 @@ final class RepositoryPadder {
   private RepositoryPadder() {}
 
   /// @param arguments the directory, the password and the number of blobs
-  static void main(String[] arguments) throws StorageSystemException, IOException {
+  static void main(String[] arguments) throws IOException {
     var store = ObjectStores.open(arguments[0], _ -> Optional.empty(), RateLimiter.unlimited());
     var repository = ResticRepository.open(store, arguments[1], InstantSource.system());
     var random = new SplittableRandom(1);

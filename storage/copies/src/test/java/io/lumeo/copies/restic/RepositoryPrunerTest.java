@@ -4,10 +4,10 @@ import static java.util.stream.IntStream.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.copies.objects.InMemoryObjectStore;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.testing.Slow;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,7 +108,7 @@ class RepositoryPrunerTest {
     it.assertIntact();
   }
 
-  static ResticSnapshot halfUsedPacks(BlobFixture it) throws StorageSystemException {
+  static ResticSnapshot halfUsedPacks(BlobFixture it) throws StorageException {
     for (int first = 0; first < 80; first += 8) {
       it.forget(it.backUp(range(first, first + 8)));
     }

@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Damaged;
+import io.lumeo.block.StorageException.Denied;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.copies.objects.InMemoryObjectStore;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Damaged;
-import io.lumeo.storage.StorageSystemException.Denied;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,8 +50,7 @@ class ResticRepositoryTest {
     assertThatThrownBy(() -> ResticRepository.open(store, "secrets", store))
         .isInstanceOf(Denied.class)
         .hasMessageNotContaining("secrets");
-    assertThatThrownBy(() -> create("secret"))
-        .isInstanceOf(StorageSystemException.AlreadyExists.class);
+    assertThatThrownBy(() -> create("secret")).isInstanceOf(StorageException.AlreadyExists.class);
   }
 
   /// What release 0.3.0 made of `a密` in the C locale, in a password command, in ISO 8859-1 and in
@@ -86,10 +85,9 @@ class ResticRepositoryTest {
     store.once(
         "put config",
         _ -> {
-          throw new StorageSystemException.Unreachable("crashed");
+          throw new StorageException.Unavailable("crashed");
         });
-    assertThatThrownBy(() -> create("secret"))
-        .isInstanceOf(StorageSystemException.Unreachable.class);
+    assertThatThrownBy(() -> create("secret")).isInstanceOf(StorageException.Unavailable.class);
     var keys = store.keys("keys/");
 
     create("secret");
@@ -215,7 +213,7 @@ class ResticRepositoryTest {
         .isInstanceOf(InvalidArgument.class);
   }
 
-  private ResticRepository create(String password) throws StorageSystemException {
+  private ResticRepository create(String password) throws StorageException {
     return ResticRepository.create(store, password, store, CHEAP);
   }
 }

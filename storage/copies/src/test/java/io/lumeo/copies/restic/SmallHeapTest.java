@@ -2,10 +2,10 @@ package io.lumeo.copies.restic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
@@ -69,7 +69,7 @@ class SmallHeapTest {
         .isDirectoryNotContaining(repository -> repository.resolve("damaged").toFile().exists());
   }
 
-  private BlobFixture create(String name) throws StorageSystemException {
+  private BlobFixture create(String name) throws StorageException {
     return BlobFixture.create(Jobs.store(directory.resolve(name)), 1);
   }
 
@@ -114,11 +114,11 @@ class SmallHeapTest {
       }
     }
 
-    static ObjectStore store(Path path) throws StorageSystemException {
+    static ObjectStore store(Path path) throws StorageException {
       return ObjectStores.open(path.toString(), _ -> Optional.empty(), RateLimiter.unlimited());
     }
 
-    private static String runJob(ObjectStore store, boolean isNew) throws StorageSystemException {
+    private static String runJob(ObjectStore store, boolean isNew) throws StorageException {
       try {
         if (isNew) {
           var fixture = BlobFixture.create(store, 1 << 20);
@@ -130,7 +130,7 @@ class SmallHeapTest {
               .assertIntact();
         }
         return "done";
-      } catch (StorageSystemException.Refused e) {
+      } catch (StorageException.Refused e) {
         return e.getMessage();
       }
     }

@@ -1,9 +1,8 @@
 package io.lumeo.storage.content;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.Closeable;
 import java.io.IOException;
@@ -36,11 +35,11 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
 
   /// Checks that only incomplete copies are opened for writing.
   ///
-  /// @throws StorageSystemException.Refused if write access is requested for any other volume
+  /// @throws StorageException.Refused if write access is requested for any other volume
   public static void checkAccess(String volume, Collection<String> tags, boolean writable)
-      throws StorageSystemException.Refused {
+      throws StorageException.Refused {
     if (writable && !VolumeTags.isIncompleteCopy(tags)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           ("cannot write to '%s': direct writes are allowed only while a volume receives a"
                   + " copy, and it is not an incomplete copy")
               .formatted(volume));
@@ -53,7 +52,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageException {
     var bytes = ByteBuffer.allocate(lengthBytes);
     var segment = MemorySegment.ofBuffer(bytes);
     forEach(
@@ -65,7 +64,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+  public void write(long position, ByteBuffer bytes) throws StorageException {
     var segment = MemorySegment.ofBuffer(bytes);
     written = true;
     forEach(
@@ -76,7 +75,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public void zero() throws StorageSystemException {
+  public void zero() throws StorageException {
     written = true;
     forEach(
         "zero",
@@ -86,12 +85,12 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public byte[] digest() throws StorageSystemException {
+  public byte[] digest() throws StorageException {
     flush();
     return PaddedDigest.of(this);
   }
 
-  private void flush() throws StorageSystemException {
+  private void flush() throws StorageException {
     if (written) {
       try {
         device.flush();
@@ -103,7 +102,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public void close() throws StorageSystemException {
+  public void close() throws StorageException {
     try (pool;
         device) {
       flush();
@@ -122,7 +121,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
 
   /// Applies an action to each extent that overlaps a range of the concatenated data.
   private void forEach(String verb, long position, long lengthBytes, RangeAction action)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       long begin = 0;
       for (var extent : extents) {
@@ -138,7 +137,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
     }
   }
 
-  private StorageSystemException failure(String verb, IOException failure) {
-    return IoExceptionMapper.map("%s '%s'".formatted(verb, volume), failure);
+  private StorageException failure(String verb, IOException failure) {
+    return StorageException.withContext("%s '%s'".formatted(verb, volume), failure);
   }
 }

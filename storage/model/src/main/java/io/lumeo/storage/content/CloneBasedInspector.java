@@ -1,8 +1,8 @@
 package io.lumeo.storage.content;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -38,13 +38,13 @@ public final class CloneBasedInspector {
   public interface CloneViewer {
     /// Runs the requested checks on the clone.
     ///
-    /// @throws StorageSystemException if the clone cannot be attached or inspected
+    /// @throws StorageException if the clone cannot be attached or inspected
     SnapshotInspectionReport inspectClone(
         String inspection,
         Volume clone,
         SnapshotInspectionRequest request,
         ProgressMonitor progress)
-        throws StorageSystemException;
+        throws StorageException;
   }
 
   /// Cleans up the host after an interrupted inspection.
@@ -52,8 +52,8 @@ public final class CloneBasedInspector {
   public interface LeftoverCleaner {
     /// Removes the host resources of the inspection.
     ///
-    /// @throws StorageSystemException if they cannot be removed
-    void removeLeftover(String inspection) throws StorageSystemException;
+    /// @throws StorageException if they cannot be removed
+    void removeLeftover(String inspection) throws StorageException;
   }
 
   /// Creates an inspector for any system that can clone and purge.
@@ -77,9 +77,9 @@ public final class CloneBasedInspector {
 
   /// Clones the snapshot, inspects the clone and removes it.
   ///
-  /// @throws StorageSystemException if the clone cannot be created, inspected or removed
+  /// @throws StorageException if the clone cannot be created, inspected or removed
   public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     var name = PREFIX + ids.get().shortId();
     var plan =
         system.plan(
@@ -97,7 +97,7 @@ public final class CloneBasedInspector {
 
   private SnapshotInspectionReport inspectClone(
       String inspection, SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     var inventory = system.basicInventory();
     var sized =
         inventory
@@ -109,7 +109,7 @@ public final class CloneBasedInspector {
             .filter(volume -> inspectionOf(volume).equals(Optional.of(inspection)))
             .findFirst()
             .orElseThrow(() ->
-                new StorageSystemException.NotFound(
+                new StorageException.NotFound(
                     "the temporary clone for snapshot inspection %s no longer exists"
                         .formatted(inspection)));
     try {
@@ -119,7 +119,7 @@ public final class CloneBasedInspector {
     }
   }
 
-  private PlanOutcome remove(Change purge) throws StorageSystemException {
+  private PlanOutcome remove(Change purge) throws StorageException {
     boolean interrupted = Thread.interrupted();
     try {
       return system.apply(system.plan(purge), ProgressMonitor.none());
@@ -139,8 +139,8 @@ public final class CloneBasedInspector {
 
   /// Lists the clones of interrupted inspections, each as a plan with the id of its inspection.
   ///
-  /// @throws StorageSystemException if the system or the locks cannot be read
-  public List<UnfinishedPlan> leftovers() throws StorageSystemException {
+  /// @throws StorageException if the system or the locks cannot be read
+  public List<UnfinishedPlan> leftovers() throws StorageException {
     var inventory = system.basicInventory();
     var leftover = new ArrayList<UnfinishedPlan>();
     for (var volume : inventory.volumes()) {
@@ -172,8 +172,8 @@ public final class CloneBasedInspector {
 
   /// Removes the clone and the mounts that a killed process left behind.
   ///
-  /// @throws StorageSystemException if they cannot be removed
-  public PlanOutcome removeLeftover(UnfinishedPlan unfinished) throws StorageSystemException {
+  /// @throws StorageException if they cannot be removed
+  public PlanOutcome removeLeftover(UnfinishedPlan unfinished) throws StorageException {
     for (var leftover : leftovers()) {
       if (leftover.plan().id().equals(unfinished.plan().id())) {
         cleanup.removeLeftover(leftover.plan().id());
@@ -183,7 +183,7 @@ public final class CloneBasedInspector {
     return PlanOutcome.alreadyFinished(unfinished.plan().id());
   }
 
-  private boolean isAbandoned(String inspection) throws StorageSystemException {
+  private boolean isAbandoned(String inspection) throws StorageException {
     try (var held = locks.tryAcquire(inspection, LOCK_DESCRIPTION).orElse(null)) {
       if (held != null) {
         locks.delete(inspection);

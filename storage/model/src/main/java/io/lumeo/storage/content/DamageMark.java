@@ -1,9 +1,9 @@
 package io.lumeo.storage.content;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import java.util.Collection;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -43,9 +43,9 @@ public record DamageMark(VolumeRange range, String damaged, String good) {
   /// Checks that a volume's content may be passed on.
   ///
   /// @param action what is refused: `clone`
-  /// @throws StorageSystemException.Damaged if it has known damage
+  /// @throws StorageException.Damaged if it has known damage
   public static void checkIntact(String action, String name, Collection<String> tags)
-      throws StorageSystemException.Damaged {
+      throws StorageException.Damaged {
     var marks = in(tags);
     if (!marks.isEmpty()) {
       throw refusal(action, name, ranges(marks));
@@ -53,9 +53,9 @@ public record DamageMark(VolumeRange range, String damaged, String good) {
   }
 
   /// The error of [#checkIntact].
-  public static StorageSystemException.Damaged refusal(
+  public static StorageException.Damaged refusal(
       String action, String name, List<VolumeRange> ranges) {
-    return new StorageSystemException.Damaged(
+    return new StorageException.Damaged(
         "cannot %s %s: its data is damaged at %s".formatted(action, name, describe(ranges)),
         RemedyAction.SCRUB_POOL
             .of()

@@ -4,7 +4,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.storage.StorageSystemException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,7 +53,7 @@ public final class DataChecksums {
         checksums.add(reader.checksum(unit));
         onRead.accept(unit.lengthBytes());
       }
-    } catch (StorageSystemException.Cancelled _) {
+    } catch (StorageException.Cancelled _) {
       throw new InterruptedIOException("the scrub was interrupted");
     }
     return checksums;

@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.nio.ByteBuffer;
 
 /// A channel that passes all I/O through one method, which chooses the channel that performs it.
@@ -12,8 +12,8 @@ public abstract class ForwardingRangeChannel implements VolumeRangeChannel {
   protected interface ChannelCall<T> {
     /// Makes the call.
     ///
-    /// @throws StorageSystemException if it fails
-    T apply(VolumeRangeChannel channel) throws StorageSystemException;
+    /// @throws StorageException if it fails
+    T apply(VolumeRangeChannel channel) throws StorageException;
   }
 
   /// Creates a channel whose ranges have this total length.
@@ -27,12 +27,12 @@ public abstract class ForwardingRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+  public ByteBuffer read(long position, int lengthBytes) throws StorageException {
     return forward(channel -> channel.read(position, lengthBytes));
   }
 
   @Override
-  public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+  public void write(long position, ByteBuffer bytes) throws StorageException {
     forward(channel -> {
       channel.write(position, bytes.duplicate());
       return true;
@@ -40,7 +40,7 @@ public abstract class ForwardingRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public void zero() throws StorageSystemException {
+  public void zero() throws StorageException {
     forward(channel -> {
       channel.zero();
       return true;
@@ -48,12 +48,12 @@ public abstract class ForwardingRangeChannel implements VolumeRangeChannel {
   }
 
   @Override
-  public byte[] digest() throws StorageSystemException {
+  public byte[] digest() throws StorageException {
     return forward(VolumeRangeChannel::digest);
   }
 
   /// Makes a call on the underlying channel.
   ///
-  /// @throws StorageSystemException if it fails
-  protected abstract <T> T forward(ChannelCall<T> call) throws StorageSystemException;
+  /// @throws StorageException if it fails
+  protected abstract <T> T forward(ChannelCall<T> call) throws StorageException;
 }

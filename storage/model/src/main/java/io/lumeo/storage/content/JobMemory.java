@@ -1,10 +1,10 @@
 package io.lumeo.storage.content;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.Refused;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -50,8 +50,8 @@ public final class JobMemory {
   /// space. A thread holds one at a time, and not during I/O.
   ///
   /// @param structure what needs the memory, for the error message
-  /// @throws StorageSystemException if it does not fit, or the thread is interrupted
-  public static Reservation reserve(long bytes, String structure) throws StorageSystemException {
+  /// @throws StorageException if it does not fit, or the thread is interrupted
+  public static Reservation reserve(long bytes, String structure) throws StorageException {
     if (bytes > LIMIT_BYTES) {
       throw exceeded(structure);
     }
@@ -99,9 +99,8 @@ public final class JobMemory {
   /// twice.
   ///
   /// @throws IOException if the stream fails
-  /// @throws StorageSystemException if they do not fit, or the thread is interrupted
-  public static byte[] read(InputStream in, int maxBytes, String structure)
-      throws IOException, StorageSystemException {
+  /// @throws StorageException if they do not fit, or the thread is interrupted
+  public static byte[] read(InputStream in, int maxBytes, String structure) throws IOException {
     var chunks = new ArrayList<byte[]>();
     int length = 0;
     do {

@@ -1,7 +1,7 @@
 package io.lumeo.storage.content;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageSystemException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 
@@ -31,8 +31,8 @@ public final class PaddedDigest {
 
   /// Reads all of a channel, and returns its digest.
   ///
-  /// @throws StorageSystemException if a read fails, or the thread is interrupted
-  public static byte[] of(VolumeRangeChannel channel) throws StorageSystemException {
+  /// @throws StorageException if a read fails, or the thread is interrupted
+  public static byte[] of(VolumeRangeChannel channel) throws StorageException {
     var digest = new PaddedDigest();
     try (var buffers = ReadAhead.of(channel)) {
       while (buffers.hasNext()) {

@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -49,7 +49,7 @@ public final class ReadAhead<T, E extends Exception> implements AutoCloseable {
 
   /// Starts to read all of a channel, one buffer of [VolumeRangeChannel#MAX_IO_BYTES] ahead of the
   /// caller. The caller must not use the channel until it has closed the result.
-  public static ReadAhead<ByteBuffer, StorageSystemException> of(VolumeRangeChannel channel) {
+  public static ReadAhead<ByteBuffer, StorageException> of(VolumeRangeChannel channel) {
     var whole =
         channel.sizeBytes() == 0
             ? List.<VolumeRange>of()
@@ -61,7 +61,7 @@ public final class ReadAhead<T, E extends Exception> implements AutoCloseable {
           JobMemory.require(range.lengthBytes(), "the read buffer of this job");
           return channel.read(range.offset(), (int) range.lengthBytes());
         },
-        StorageSystemException.class);
+        StorageException.class);
   }
 
   /// Returns whether a result remains to be taken.
@@ -72,8 +72,8 @@ public final class ReadAhead<T, E extends Exception> implements AutoCloseable {
   /// Waits for the next result, and starts another read.
   ///
   /// @throws E if that read has failed; the caller must then close this object
-  /// @throws StorageSystemException.Cancelled if the thread is interrupted
-  public T next() throws E, StorageSystemException.Cancelled {
+  /// @throws StorageException.Cancelled if the thread is interrupted
+  public T next() throws E, StorageException.Cancelled {
     try {
       var result = pending.removeFirst().get();
       startNext();
@@ -85,7 +85,7 @@ public final class ReadAhead<T, E extends Exception> implements AutoCloseable {
       throw new IllegalStateException(e.getCause());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageSystemException.Cancelled("the job was interrupted; repeat it to resume");
+      throw new StorageException.Cancelled("the job was interrupted; repeat it to resume");
     }
   }
 

@@ -3,7 +3,6 @@ package io.lumeo.storage.content;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
-import io.lumeo.storage.StorageSystemException.Cancelled;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.security.MessageDigest;
@@ -51,7 +50,7 @@ final class UncachedChecksumReader implements AutoCloseable {
   }
 
   /// Returns the checksum of the next unit, or [DataChecksums#UNREADABLE].
-  String checksum(VolumeRange unit) throws StorageException, Cancelled {
+  String checksum(VolumeRange unit) throws StorageException {
     digest.reset();
     boolean isReadable = true;
     for (long at = unit.offset(); at < unit.end(); ) {

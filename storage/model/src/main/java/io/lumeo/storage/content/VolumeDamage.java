@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Objects;
@@ -31,9 +31,9 @@ public record VolumeDamage(VolumeRange range, @Nullable String lostWith) {
   /// an incremental transfer may not need it.
   ///
   /// @param action what is refused: `back up`
-  /// @throws StorageSystemException.Damaged if it would
+  /// @throws StorageException.Damaged if it would
   public static void checkIntact(String action, String name, Volume volume)
-      throws StorageSystemException.Damaged {
+      throws StorageException.Damaged {
     if (!DamageMark.in(volume.tags()).isEmpty()
         || of(volume).stream().anyMatch(one -> one.lostWith != null)) {
       throw DamageMark.refusal(action, name, rangesOf(volume));

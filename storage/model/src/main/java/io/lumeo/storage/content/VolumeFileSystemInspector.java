@@ -1,8 +1,8 @@
 package io.lumeo.storage.content;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import org.jspecify.annotations.Nullable;
 
 /// Inspects the file systems of a volume that is served over NBD, by attaching it to a host as a
@@ -12,7 +12,7 @@ public interface VolumeFileSystemInspector {
   /// Refuses every inspection.
   VolumeFileSystemInspector NONE =
       (_, _, _, _) -> {
-        throw new StorageSystemException.Unsupported(
+        throw new StorageException.Unsupported(
             "no host is available to inspect the volumes of this pool",
             RemedyAction.MOUNT_VOLUME
                 .of()
@@ -23,25 +23,25 @@ public interface VolumeFileSystemInspector {
   ///
   /// @param inspection its id, which identifies leftovers on the host after a crash
   /// @param address the NBD URI of the volume, which may be written to
-  /// @throws StorageSystemException if the volume cannot be attached or inspected
+  /// @throws StorageException if the volume cannot be attached or inspected
   SnapshotInspectionReport inspect(
       String inspection,
       String address,
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
-      throws StorageSystemException;
+      throws StorageException;
 
   /// An inspector for the host on which a driver serves its volumes. Does not contact the host.
   ///
   /// @param destination an `ssh` destination; null for the local host
-  /// @throws StorageSystemException if the destination is invalid
+  /// @throws StorageException if the destination is invalid
   default VolumeFileSystemInspector forHost(@Nullable String destination, boolean sudo)
-      throws StorageSystemException {
+      throws StorageException {
     return this;
   }
 
   /// Cleans up the host after an interrupted inspection.
   ///
-  /// @throws StorageSystemException if the cleanup fails
-  default void removeLeftover(String inspection) throws StorageSystemException {}
+  /// @throws StorageException if the cleanup fails
+  default void removeLeftover(String inspection) throws StorageException {}
 }

@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.nio.ByteBuffer;
 
 /// A channel that presents ranges of one volume as a contiguous byte sequence, for copying to
@@ -16,27 +16,27 @@ public interface VolumeRangeChannel extends AutoCloseable {
   ///
   /// @param position the offset in the concatenated ranges
   /// @param lengthBytes at most [#MAX_IO_BYTES], and not beyond the end
-  /// @throws StorageSystemException if the read fails
-  ByteBuffer read(long position, int lengthBytes) throws StorageSystemException;
+  /// @throws StorageException if the read fails
+  ByteBuffer read(long position, int lengthBytes) throws StorageException;
 
   /// Writes data, which is durable once [#digest] or [#close] has returned.
   ///
   /// @param position the offset in the concatenated ranges
   /// @param bytes at most [#MAX_IO_BYTES], and not beyond the end
-  /// @throws StorageSystemException if the write fails
-  void write(long position, ByteBuffer bytes) throws StorageSystemException;
+  /// @throws StorageException if the write fails
+  void write(long position, ByteBuffer bytes) throws StorageException;
 
   /// Zeroes all ranges, and frees their space where possible.
   ///
-  /// @throws StorageSystemException if the volume cannot be written
-  void zero() throws StorageSystemException;
+  /// @throws StorageException if the volume cannot be written
+  void zero() throws StorageException;
 
   /// The [PaddedDigest] of the stored data, computed on the system that holds it.
   ///
-  /// @throws StorageSystemException if the data cannot be flushed or read
-  byte[] digest() throws StorageSystemException;
+  /// @throws StorageException if the data cannot be flushed or read
+  byte[] digest() throws StorageException;
 
   /// Releases the volume and restores its activation state.
   @Override
-  void close() throws StorageSystemException;
+  void close() throws StorageException;
 }

@@ -1,5 +1,6 @@
 package io.lumeo.storage.health;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -9,7 +10,6 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -59,8 +59,8 @@ public final class RemedyAdvisor {
   public interface PlanFunction {
     /// Plans the change without applying it.
     ///
-    /// @throws StorageSystemException if the change is rejected
-    Plan plan(Change change) throws StorageSystemException;
+    /// @throws StorageException if the change is rejected
+    Plan plan(Change change) throws StorageException;
   }
 
   /// Creates an advisor for one inventory of one system.
@@ -120,7 +120,7 @@ public final class RemedyAdvisor {
   public List<Remedy> propose(Change change) {
     try {
       return planner.plan(change).isEmpty() ? List.of() : List.of(command(change));
-    } catch (StorageSystemException refusal) {
+    } catch (StorageException refusal) {
       return List.of(explainRejection(refusal));
     }
   }
@@ -451,9 +451,9 @@ public final class RemedyAdvisor {
     long fits = Math.ceilDiv(currentBytes, unit) + 1;
     try {
       planner.plan(changeForSize.apply(fits * unit));
-    } catch (StorageSystemException refusal) {
+    } catch (StorageException refusal) {
       var advice = new ArrayList<>(List.of(explainRejection(refusal)));
-      if (refusal instanceof StorageSystemException.OutOfSpace) {
+      if (refusal instanceof StorageException.OutOfSpace) {
         advice.addAll(addDevice(group));
       }
       return List.copyOf(advice);
@@ -488,7 +488,7 @@ public final class RemedyAdvisor {
     try {
       planner.plan(change);
       return true;
-    } catch (StorageSystemException refusal) {
+    } catch (StorageException refusal) {
       // The caller tries an alternative, and reports the reason if that is rejected too.
       return false;
     }
@@ -508,7 +508,7 @@ public final class RemedyAdvisor {
 
   /// Explains a refusal. A complete command at its end is directed at this system; mere mentions of
   /// commands are left out.
-  private Remedy explainRejection(StorageSystemException refusal) {
+  private Remedy explainRejection(StorageException refusal) {
     var problem = refusal.problem();
     var reason =
         Remedy.appendTo(

@@ -1,9 +1,9 @@
 package io.lumeo.storage.iostat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -88,13 +88,13 @@ public final class JobIoMeter implements AutoCloseable {
 
     @Override
     public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
-        throws StorageSystemException {
+        throws StorageException {
       return new MeteredChannel(system.open(volume, extents, writable));
     }
 
     @Override
     public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-        throws StorageSystemException {
+        throws StorageException {
       return system.checksums(volume, ranges, unitBytes, JobIoMeter.this::addRead);
     }
   }
@@ -108,33 +108,33 @@ public final class JobIoMeter implements AutoCloseable {
     }
 
     @Override
-    public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+    public ByteBuffer read(long position, int lengthBytes) throws StorageException {
       var bytes = channel.read(position, lengthBytes);
       addRead(lengthBytes);
       return bytes;
     }
 
     @Override
-    public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+    public void write(long position, ByteBuffer bytes) throws StorageException {
       int lengthBytes = bytes.remaining();
       channel.write(position, bytes);
       writtenBytes.add(lengthBytes);
     }
 
     @Override
-    public byte[] digest() throws StorageSystemException {
+    public byte[] digest() throws StorageException {
       var digest = channel.digest();
       addRead(sizeBytes());
       return digest;
     }
 
     @Override
-    protected <T> T forward(ChannelCall<T> call) throws StorageSystemException {
+    protected <T> T forward(ChannelCall<T> call) throws StorageException {
       return call.apply(channel);
     }
 
     @Override
-    public void close() throws StorageSystemException {
+    public void close() throws StorageException {
       channel.close();
     }
   }

@@ -1,8 +1,8 @@
 package io.lumeo.storage.naming;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
@@ -29,9 +29,9 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
 
   /// The snapshot that the [path][StorageAddress#path] of an address selects.
   ///
-  /// @throws StorageSystemException.NotFound if no snapshot matches
-  /// @throws StorageSystemException.Refused if the selection is ambiguous
-  public Volume select(String path) throws StorageSystemException {
+  /// @throws StorageException.NotFound if no snapshot matches
+  /// @throws StorageException.Refused if the selection is ambiguous
+  public Volume select(String path) throws StorageException {
     int at = path.lastIndexOf('@');
     if (at < 0 || names.isVolumeOrSnapshot(path)) {
       return names.snapshot(path);
@@ -57,7 +57,7 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
   }
 
   /// The volume's readable snapshots.
-  private List<Volume> snapshotsOf(String volume) throws StorageSystemException {
+  private List<Volume> snapshotsOf(String volume) throws StorageException {
     var snapshots =
         names.isVolumeOrSnapshot(volume)
             ? names.inventory().snapshotsOf(names.volumeOrSnapshot(volume).uuid()).stream()
@@ -69,10 +69,10 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
         .toList();
   }
 
-  private Stream<Volume> copiesOf(String volume) throws StorageSystemException {
+  private Stream<Volume> copiesOf(String volume) throws StorageException {
     var copies = names.copiesOf(volume).stream().filter(SnapshotSelector::isReadable).toList();
     if (copies.stream().map(Volume::origin).distinct().count() > 1) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           ("several volumes named %s have copies here; specify the copy by its own name,"
                   + " such as %s")
               .formatted(HumanFormat.sanitize(volume), names.address(copies.getLast()).quoted()));
@@ -95,7 +95,7 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
   }
 
   /// The exclusive upper time bound; empty if the text is not a time expression.
-  private Optional<Instant> cutoff(String selector) throws StorageSystemException {
+  private Optional<Instant> cutoff(String selector) throws StorageException {
     if (selector.equals("latest")) {
       return Optional.of(Instant.MAX);
     }
@@ -105,7 +105,7 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     try {
       return isDay(selector) ? Optional.of(endOf(LocalDate.parse(selector))) : Optional.empty();
     } catch (DateTimeParseException e) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "%s is neither a snapshot nor a valid date; expected YEAR-MONTH-DAY".formatted(selector));
     }
   }
@@ -115,9 +115,9 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
   }
 
   private Volume newestBefore(Instant cutoff, String volume, List<Volume> all)
-      throws StorageSystemException {
+      throws StorageException {
     if (all.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "%s has no snapshot".formatted(names.address(names.volumeOrSnapshot(volume)).quoted()),
           RemedyAction.CREATE_SNAPSHOT.of().withInstruction("create one with '{command}'"));
     }
@@ -126,7 +126,7 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     return timeline
         .newestBefore(cutoff, now.toInstant(), one -> names.address(one).quoted())
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "%s has no snapshot that old; its oldest is %s, from %s"
                     .formatted(
                         HumanFormat.sanitize(volume),

@@ -1,6 +1,6 @@
 package io.lumeo.storage.naming;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.time.Instant;
@@ -105,10 +105,10 @@ public final class Timeline<T> {
   ///
   /// @param cutoff exclusive; [Instant#MAX] for the newest of all
   /// @param nameOf names an item in a message
-  /// @throws StorageSystemException.Refused if the answer depends on a date in the future, or on
-  ///   dates that contradict the order of creation
+  /// @throws StorageException.Refused if the answer depends on a date in the future, or on dates
+  ///   that contradict the order of creation
   public Optional<T> newestBefore(Instant cutoff, Instant now, Function<T, String> nameOf)
-      throws StorageSystemException.Refused {
+      throws StorageException.Refused {
     boolean isPastCutoff = false;
     for (var item : isSequenced && cutoff.equals(Instant.MAX) ? List.<T>of() : oldestFirst) {
       var date = dateOf.apply(item);
@@ -127,8 +127,8 @@ public final class Timeline<T> {
         .findFirst();
   }
 
-  private static StorageSystemException.Refused ambiguous(String reason) {
-    return new StorageSystemException.Refused(
+  private static StorageException.Refused ambiguous(String reason) {
+    return new StorageException.Refused(
         "the selection is ambiguous, because %s; check the clock, and select by name"
             .formatted(reason));
   }

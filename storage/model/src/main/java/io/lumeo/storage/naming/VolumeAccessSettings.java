@@ -1,7 +1,7 @@
 package io.lumeo.storage.naming;
 
 import io.lumeo.block.IoLimits;
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -28,10 +28,10 @@ public record VolumeAccessSettings(List<VolumeGrant> grants, IoLimits ioLimits) 
 
   /// Checks tags that a user has given.
   ///
-  /// @throws StorageSystemException.Refused if one would store a grant or a limit
-  public static void requireNoneIn(Collection<String> tags) throws StorageSystemException.Refused {
+  /// @throws StorageException.Refused if one would store a grant or a limit
+  public static void requireNoneIn(Collection<String> tags) throws StorageException.Refused {
     if (tags.stream().anyMatch(VolumeAccessSettings::isStoredIn)) {
-      throw new StorageSystemException.Refused(
+      throw new StorageException.Refused(
           "grants and I/O limits are not tags; grant, revoke or set them with their own commands");
     }
   }

@@ -1,10 +1,10 @@
 package io.lumeo.storage.naming;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// `home@monday`), a device (`/dev/vg0/home`) or a UUID. A volume takes precedence over a snapshot
 /// of the same name. Only [#trashed] searches the trash.
 ///
-/// Every lookup throws [StorageSystemException.NotFound] if nothing matches, and
-/// [StorageSystemException.Refused] with the candidates if the name is ambiguous.
+/// Every lookup throws [StorageException.NotFound] if nothing matches, and
+/// [StorageException.Refused] with the candidates if the name is ambiguous.
 ///
 /// Thread-safe.
 public final class VolumeNameResolver {
@@ -110,15 +110,15 @@ public final class VolumeNameResolver {
   /// Resolves a volume that is not a snapshot. An incomplete copy counts as both a volume and a
   /// snapshot.
   ///
-  /// @throws StorageSystemException if the name is unknown or ambiguous
-  public Volume volume(String name) throws StorageSystemException {
+  /// @throws StorageException if the name is unknown or ambiguous
+  public Volume volume(String name) throws StorageException {
     return find("volume", name, volume -> !volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
   /// Resolves a snapshot.
   ///
-  /// @throws StorageSystemException if the name is unknown or ambiguous
-  public Volume snapshot(String name) throws StorageSystemException {
+  /// @throws StorageException if the name is unknown or ambiguous
+  public Volume snapshot(String name) throws StorageException {
     return selector != null && name.contains("@")
         ? selector.get().select(name)
         : find("snapshot", name, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
@@ -126,26 +126,26 @@ public final class VolumeNameResolver {
 
   /// Resolves a volume or a snapshot.
   ///
-  /// @throws StorageSystemException if the name is unknown or ambiguous
-  public Volume volumeOrSnapshot(String name) throws StorageSystemException {
+  /// @throws StorageException if the name is unknown or ambiguous
+  public Volume volumeOrSnapshot(String name) throws StorageException {
     return volumeOrSnapshot(name, "volume");
   }
 
   /// Resolves a volume or a snapshot where the name could also mean another kind of object.
   ///
   /// @param noun the kind of object, for error messages
-  /// @throws StorageSystemException if the name is unknown or ambiguous
-  public Volume volumeOrSnapshot(String name, String noun) throws StorageSystemException {
+  /// @throws StorageException if the name is unknown or ambiguous
+  public Volume volumeOrSnapshot(String name, String noun) throws StorageException {
     return selector != null && name.contains("@") ? snapshot(name) : find(noun, name, _ -> true);
   }
 
   /// Resolves an item in the trash by its former or current name.
   ///
-  /// @throws StorageSystemException if the name is not in the trash or is ambiguous
-  public Volume trashed(String name) throws StorageSystemException {
+  /// @throws StorageException if the name is not in the trash or is ambiguous
+  public Volume trashed(String name) throws StorageException {
     var found = matches(name, VolumeNameResolver::isTrashed);
     if (found.isEmpty()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "%s is not in the trash of %s".formatted(HumanFormat.sanitize(name), systemName()));
     }
     boolean areDistinct =
@@ -163,16 +163,16 @@ public final class VolumeNameResolver {
 
   /// Resolves a pool.
   ///
-  /// @throws StorageSystemException if the name is unknown or ambiguous
-  public Pool pool(String name) throws StorageSystemException {
+  /// @throws StorageException if the name is unknown or ambiguous
+  public Pool pool(String name) throws StorageException {
     return pool(name, "pool", _ -> true);
   }
 
   /// Resolves a pool among those that the filter accepts.
   ///
   /// @param noun the kind of pool, for error messages
-  /// @throws StorageSystemException if the name is unknown or ambiguous
-  public Pool pool(String name, String noun, Predicate<Pool> filter) throws StorageSystemException {
+  /// @throws StorageException if the name is unknown or ambiguous
+  public Pool pool(String name, String noun, Predicate<Pool> filter) throws StorageException {
     var candidates = inventory.pools().stream().filter(filter).toList();
     var found = poolsNamed(name, candidates);
     if (found.isEmpty()) {
@@ -213,11 +213,11 @@ public final class VolumeNameResolver {
 
   /// The origin volume of a snapshot.
   ///
-  /// @throws StorageSystemException.NotFound if it is deleted or in the trash
-  public Volume origin(Volume snapshot) throws StorageSystemException {
+  /// @throws StorageException.NotFound if it is deleted or in the trash
+  public Volume origin(Volume snapshot) throws StorageException {
     return liveOrigin(snapshot)
         .orElseThrow(() ->
-            new StorageSystemException.NotFound(
+            new StorageException.NotFound(
                 "the origin volume of %s has been deleted".formatted(address(snapshot).quoted())));
   }
 
@@ -248,8 +248,8 @@ public final class VolumeNameResolver {
 
   /// As [#snapshot], but prefers the snapshot of `volume` that has this name.
   ///
-  /// @throws StorageSystemException if the name is unknown or ambiguous
-  public Volume snapshotOf(Volume volume, String name) throws StorageSystemException {
+  /// @throws StorageException if the name is unknown or ambiguous
+  public Volume snapshotOf(Volume volume, String name) throws StorageException {
     var own =
         matches(
             name,
@@ -295,8 +295,7 @@ public final class VolumeNameResolver {
     return index;
   }
 
-  private Volume find(String noun, String name, Predicate<Volume> filter)
-      throws StorageSystemException {
+  private Volume find(String noun, String name, Predicate<Volume> filter) throws StorageException {
     var live = filter.and(volume -> !isTrashed(volume));
     var found = matches(name, live);
     if (!found.isEmpty()) {
@@ -304,7 +303,7 @@ public final class VolumeNameResolver {
     }
     var other = describeMismatch(name, noun);
     if (other.isPresent()) {
-      throw new StorageSystemException.NotFound(
+      throw new StorageException.NotFound(
           "%s on %s is %s".formatted(HumanFormat.sanitize(name), systemName(), other.get()));
     }
     throw notFound(
@@ -419,7 +418,7 @@ public final class VolumeNameResolver {
   /// same name, and the snapshot of a deleted volume has only its own.
   private <T> T requireOne(
       String name, List<T> found, Function<T, StorageAddress> address, Function<T, String> uuid)
-      throws StorageSystemException {
+      throws StorageException {
     if (found.size() == 1) {
       return found.getFirst();
     }
@@ -434,7 +433,7 @@ public final class VolumeNameResolver {
                     ? new StorageAddress(system, uuid.apply(each))
                     : address.apply(each))
             .toList();
-    throw new StorageSystemException.Refused(
+    throw new StorageException.Refused(
         "%s is ambiguous on %s; specify one of: %s"
             .formatted(
                 HumanFormat.sanitize(name),
@@ -442,7 +441,7 @@ public final class VolumeNameResolver {
                 choices.stream().map(StorageAddress::quoted).collect(Collectors.joining(", "))));
   }
 
-  private StorageSystemException notFound(String noun, String name, Stream<String> known) {
+  private StorageException notFound(String noun, String name, Stream<String> known) {
     var path = stripDevPrefix(name);
     var others = otherSystems.get();
     var suggestion =
@@ -454,7 +453,7 @@ public final class VolumeNameResolver {
         suggestion
             .map(address -> "did you mean %s?".formatted(address.quoted()))
             .orElseGet(() -> listingHint(noun, others));
-    return new StorageSystemException.NotFound(
+    return new StorageException.NotFound(
         "%s %s does not exist on %s; %s"
             .formatted(noun, HumanFormat.sanitize(name), systemName(), hint));
   }

@@ -1,10 +1,10 @@
 package io.lumeo.storage.naming;
 
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
 import java.time.Instant;

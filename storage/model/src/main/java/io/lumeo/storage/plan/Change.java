@@ -1,10 +1,10 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -528,10 +528,10 @@ public sealed interface Change {
 
     /// Checks that the volume is still in the state that the caller saw.
     ///
-    /// @throws StorageSystemException.Refused if `onlyFromTrash` is set and it is not in the trash
-    public void check(String name, Collection<String> tags) throws StorageSystemException.Refused {
+    /// @throws StorageException.Refused if `onlyFromTrash` is set and it is not in the trash
+    public void check(String name, Collection<String> tags) throws StorageException.Refused {
       if (onlyFromTrash && !VolumeTags.isInTrash(tags)) {
-        throw new StorageSystemException.Refused(
+        throw new StorageException.Refused(
             "%s is no longer in the trash, so it is not removed".formatted(name));
       }
     }

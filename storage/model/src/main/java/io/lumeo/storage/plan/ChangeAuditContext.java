@@ -1,8 +1,8 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import java.util.Optional;
 
 /// The audit verb and reason of the plan that this thread is applying. A driver whose server
@@ -21,9 +21,9 @@ public record ChangeAuditContext(String verb, String reason) {
 
   /// Applies a plan with this as the [current][#current] context.
   ///
-  /// @throws StorageSystemException if applying the plan fails
+  /// @throws StorageException if applying the plan fails
   public PlanOutcome apply(StorageSystem system, Plan plan, ProgressMonitor progress)
-      throws StorageSystemException {
+      throws StorageException {
     return ScopedValue.where(CURRENT, this).call(() -> system.apply(plan, progress));
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Collection;

@@ -1,8 +1,8 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.NotFound;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -79,12 +79,12 @@ public record Plan(
 
   /// Checks that replanning gave the same result.
   ///
-  /// @throws StorageSystemException.StalePlan if the pool, steps or preconditions differ
-  public void checkSameAs(Plan replanned) throws StorageSystemException.StalePlan {
+  /// @throws StorageException.StalePlan if the pool, steps or preconditions differ
+  public void checkSameAs(Plan replanned) throws StorageException.StalePlan {
     if (!pool.equals(replanned.pool)
         || !steps.equals(replanned.steps)
         || !preconditions.equals(replanned.preconditions)) {
-      throw new StorageSystemException.StalePlan(
+      throw new StorageException.StalePlan(
           "the pool has changed, so the plan is out of date; plan again");
     }
   }

@@ -1,16 +1,15 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.IoLimitTags;
@@ -39,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// every driver. [TrashPlanner] has the rules for deletion. A driver supplies the protected
 /// primitives.
 ///
-/// Volumes are identified by uuid. Methods throw [StorageSystemException] if a rule refuses the
-/// change. Not thread-safe.
+/// Volumes are identified by uuid. Methods throw [StorageException] if a rule refuses the change.
+/// Not thread-safe.
 ///
 /// @param <S> the driver's step
 /// @param <B> the driver's subclass
@@ -84,52 +83,51 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   /// Looks up a volume or snapshot.
   ///
-  /// @throws StorageSystemException.NotFound if there is none
-  protected abstract VolumeRef volume(String uuid) throws StorageSystemException;
+  /// @throws StorageException.NotFound if there is none
+  protected abstract VolumeRef volume(String uuid) throws StorageException;
 
   /// The volume or snapshot that occupies a name. If the system has a namespace per volume, that of
   /// `owner` is searched, and [SnapshotAliasMapper] never needs an alias.
   ///
   /// @param owner the uuid of the volume whose snapshot needs the name; null if a volume needs it
-  /// @throws StorageSystemException if the system cannot be queried
+  /// @throws StorageException if the system cannot be queried
   protected abstract Optional<VolumeRef> findByName(String storedName, @Nullable String owner)
-      throws StorageSystemException;
+      throws StorageException;
 
   /// Adds the steps that change a volume's name and tags.
   ///
-  /// @throws StorageSystemException if the driver rejects the update
-  protected abstract void update(VolumeNameAndTagUpdate update) throws StorageSystemException;
+  /// @throws StorageException if the driver rejects the update
+  protected abstract void update(VolumeNameAndTagUpdate update) throws StorageException;
 
   /// Adds the steps that delete a volume permanently.
   ///
-  /// @throws StorageSystemException if the driver rejects the deletion
-  protected abstract B remove(String uuid) throws StorageSystemException;
+  /// @throws StorageException if the driver rejects the deletion
+  protected abstract B remove(String uuid) throws StorageException;
 
   /// Runs the driver's own checks before a volume is trashed or deleted.
   ///
-  /// @throws StorageSystemException if it cannot be removed, for example because a client has it
-  ///   open
-  protected void checkRemovable(String uuid) throws StorageSystemException {}
+  /// @throws StorageException if it cannot be removed, for example because a client has it open
+  protected void checkRemovable(String uuid) throws StorageException {}
 
   /// Whether the system keeps the volume in a trash of its own, where its name does not change.
   ///
-  /// @throws StorageSystemException if the volume cannot be looked up
-  protected boolean isInNativeTrash(String uuid) throws StorageSystemException {
+  /// @throws StorageException if the volume cannot be looked up
+  protected boolean isInNativeTrash(String uuid) throws StorageException {
     return false;
   }
 
   /// The holders of a volume, if the system records them.
   ///
-  /// @throws StorageSystemException if the volume does not exist
-  protected VolumeHolders holders(String uuid) throws StorageSystemException {
+  /// @throws StorageException if the volume does not exist
+  protected VolumeHolders holders(String uuid) throws StorageException {
     return VolumeHolders.NONE;
   }
 
   /// Validates a name.
   ///
   /// @param renamed the UUID of the volume that gets the name; null for a new one
-  /// @throws StorageSystemException if the system cannot store the name
-  protected void checkName(String name, @Nullable String renamed) throws StorageSystemException {
+  /// @throws StorageException if the system cannot store the name
+  protected void checkName(String name, @Nullable String renamed) throws StorageException {
     checkPortableName(name);
   }
 
@@ -229,8 +227,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// calls this first.
   ///
   /// @throws Refused if the change uses an incomplete copy
-  /// @throws StorageSystemException.Damaged if it would pass on known damage
-  public final void checkContent(Change change) throws StorageSystemException {
+  /// @throws StorageException.Damaged if it would pass on known damage
+  public final void checkContent(Change change) throws StorageException {
     for (var uuid : IncompleteCopyValidator.usedBy(change)) {
       var volume = volume(uuid);
       IncompleteCopyValidator.check(displayName(volume.name()), volume.tags());
@@ -243,15 +241,15 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     }
   }
 
-  private void checkIntact(String action, String uuid) throws StorageSystemException {
+  private void checkIntact(String action, String uuid) throws StorageException {
     var volume = volume(uuid);
     DamageMark.checkIntact(action, "'%s'".formatted(displayName(volume.name())), volume.tags());
   }
 
   /// Checks that a change does not break an attachment on another machine.
   ///
-  /// @throws StorageSystemException if it does, or the volume does not exist
-  public final void checkNotAttached(Change change) throws StorageSystemException {
+  /// @throws StorageException if it does, or the volume does not exist
+  public final void checkNotAttached(Change change) throws StorageException {
     for (var uuid : change.disruptedVolumes()) {
       checkNotAttached(
           uuid,
@@ -264,8 +262,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Checks that a volume has no holder, whether or not it is connected now.
   ///
   /// @param keepsName if false, a blocked guest counts too
-  /// @throws StorageSystemException.Busy if it has one
-  public final void checkNotAttached(String uuid, boolean keepsName) throws StorageSystemException {
+  /// @throws StorageException.Busy if it has one
+  public final void checkNotAttached(String uuid, boolean keepsName) throws StorageException {
     var name = displayName(volume(uuid).name());
     try {
       if (keepsName) {
@@ -283,9 +281,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   /// Applies the rules of [VolumeHolders], and notes the consequences. Empty if nothing changes.
   ///
-  /// @throws StorageSystemException.Busy if a volume with another writer is published
+  /// @throws StorageException.Busy if a volume with another writer is published
   public final Optional<HolderUpdate> updateHolders(Change.UpdateHolders change)
-      throws StorageSystemException {
+      throws StorageException {
     var name = displayName(volume(change.volume()).name());
     var before = holders(change.volume());
     var selected = before.select(it -> change.targets().contains(it.id()));
@@ -327,7 +325,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   private static HolderUpdate publish(String name, VolumeHolders before, String node)
-      throws StorageSystemException {
+      throws StorageException {
     try {
       return new HolderUpdate(
           "reserve '%s' for node %s".formatted(name, node),
@@ -337,15 +335,15 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     }
   }
 
-  private static StorageSystemException busy(StorageException refusal) {
-    return new StorageSystemException.Busy(
+  private static StorageException busy(StorageException refusal) {
+    return new StorageException.Busy(
         refusal.problem().detail(), refusal.problem().remedies().toArray(Remedy[]::new));
   }
 
   /// Checks that a deletion or a rollback may remove a volume.
   ///
   /// @throws Refused if it is held
-  public final void checkNotHeld(String uuid) throws StorageSystemException {
+  public final void checkNotHeld(String uuid) throws StorageException {
     var volume = volume(uuid);
     VolumeTags.checkNotHeld(displayName(volume.name()), volume.tags());
   }
@@ -363,7 +361,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Checks that a volume can be modified, on a system with immutable snapshots.
   ///
   /// @throws Refused if it is a snapshot or is in the trash
-  public final void checkWritable(String uuid) throws StorageSystemException {
+  public final void checkWritable(String uuid) throws StorageException {
     var volume = volume(uuid);
     if (volume.isSnapshot()) {
       throw new Refused(
@@ -378,7 +376,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// @return the title of that step; empty if the volume already has that size
   /// @throws InvalidArgument if the size is smaller or not a multiple of 512
   public final Optional<String> describeExtension(Change.ExtendVolume change, long currentBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var name = volume(change.volume()).name();
     var from = HumanFormat.bytes(currentBytes);
     var to = HumanFormat.bytes(change.sizeBytes());
@@ -399,9 +397,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   /// Describes a rollback in place, and returns the title of the step that the driver adds for it.
   ///
-  /// @throws StorageSystemException.NotFound if the volume or the snapshot does not exist
+  /// @throws StorageException.NotFound if the volume or the snapshot does not exist
   public final String describeRollback(Change.RollBack change, long volumeBytes, long snapshotBytes)
-      throws StorageSystemException {
+      throws StorageException {
     var name = volume(change.volume()).name();
     var snapshot = volume(change.snapshot()).name();
     if (change.safetySnapshot() == null) {
@@ -417,32 +415,31 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Reserves a volume name for this plan.
   ///
   /// @throws Refused if it is invalid or taken
-  public final void reserveName(String name) throws StorageSystemException {
+  public final void reserveName(String name) throws StorageException {
     claim(name, null, null, Set.of());
   }
 
   /// Names and tags an empty volume.
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
-  public final NameAndTags newVolume(String name, Collection<String> tags)
-      throws StorageSystemException {
+  public final NameAndTags newVolume(String name, Collection<String> tags) throws StorageException {
     return claim(name, null, null, newTags(tags));
   }
 
   /// Names and tags a snapshot of the volume `origin`.
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
-  /// @throws StorageSystemException.NotFound if the origin does not exist
+  /// @throws StorageException.NotFound if the origin does not exist
   public final NameAndTags newSnapshot(String origin, String name, Collection<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     return claim(name, origin, null, derivedTags(origin, tags));
   }
 
   /// Names and tags a clone.
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
-  /// @throws StorageSystemException.NotFound if the source does not exist
-  public final NameAndTags newClone(Change.CreateClone change) throws StorageSystemException {
+  /// @throws StorageException.NotFound if the source does not exist
+  public final NameAndTags newClone(Change.CreateClone change) throws StorageException {
     var tags =
         derivedTags(
             change.source(),
@@ -457,7 +454,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Names and tags an incomplete copy. Its name belongs to its volume on the source.
   ///
   /// @throws Refused if the name is taken, or the name, a tag or the base is invalid
-  public final NameAndTags newCopy(Change.BeginCopy change) throws StorageSystemException {
+  public final NameAndTags newCopy(Change.BeginCopy change) throws StorageException {
     var base = change.base() == null ? null : volume(change.base());
     if (base != null && !base.isSnapshot() && VolumeTags.copySourceIn(base.tags()).isEmpty()) {
       throw new Refused(
@@ -490,7 +487,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   private SortedSet<String> derivedTags(String origin, Collection<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     var all = VolumeTags.withInherited(newTags(tags), volume(origin).tags());
     all.add(VolumeTags.origin(origin));
     DamageMark.in(volume(origin).tags()).forEach(mark -> all.add(mark.tag()));
@@ -500,7 +497,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Plans a rename.
   ///
   /// @throws Refused if the volume is in the trash, or the name is invalid or taken
-  public final B rename(Change.Rename change) throws StorageSystemException {
+  public final B rename(Change.Rename change) throws StorageException {
     var volume = volume(change.volume());
     var from = displayName(volume.name());
     var to = displayName(change.newName());
@@ -519,7 +516,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Plans a change of tags, which includes holds. A tag that is both added and removed is kept.
   ///
   /// @throws Refused if a tag is invalid or reserved
-  public final B setTags(Change.SetTags change) throws StorageSystemException {
+  public final B setTags(Change.SetTags change) throws StorageException {
     var volume = volume(change.volume());
     var name = displayName(volume.name());
     var changed = Stream.concat(change.add().stream(), change.remove().stream()).toList();
@@ -555,7 +552,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Plans a change of grants, for a system that Lumeo serves over NBD.
   ///
   /// @throws Refused if a grant is invalid
-  public final B setGrants(Change.SetGrants change) throws StorageSystemException {
+  public final B setGrants(Change.SetGrants change) throws StorageException {
     var volume = volume(change.volume());
     var name = displayName(volume.name());
     var tags = new TreeSet<>(volume.tags());
@@ -585,8 +582,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   /// Plans a change of I/O limits, for a system that Lumeo serves over NBD.
   ///
-  /// @throws StorageSystemException if the volume does not exist
-  public final B setIoLimits(Change.SetIoLimits change) throws StorageSystemException {
+  /// @throws StorageException if the volume does not exist
+  public final B setIoLimits(Change.SetIoLimits change) throws StorageException {
     var volume = volume(change.volume());
     var name = displayName(volume.name());
     var tags = new TreeSet<>(volume.tags());
@@ -603,8 +600,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
                     : "has no I/O limits");
   }
 
-  final B retag(String title, VolumeRef volume, SortedSet<String> tags)
-      throws StorageSystemException {
+  final B retag(String title, VolumeRef volume, SortedSet<String> tags) throws StorageException {
     update(new VolumeNameAndTagUpdate(title, volume, volume.storedName(), tags));
     return self();
   }
@@ -617,7 +613,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// @throws AlreadyExists if the name is taken
   final NameAndTags claim(
       String name, @Nullable String owner, @Nullable String renamed, Collection<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     checkName(name, renamed);
     var advice =
         VolumeTags.isInTrash(tags)
@@ -650,8 +646,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   private Optional<VolumeRef> findConflict(
-      String storedName, @Nullable String owner, @Nullable String renamed)
-      throws StorageSystemException {
+      String storedName, @Nullable String owner, @Nullable String renamed) throws StorageException {
     return claimed.containsKey(storedName)
         ? Optional.of(claimed.get(storedName))
         : findByName(storedName, owner).filter(one -> !one.uuid().equals(renamed));

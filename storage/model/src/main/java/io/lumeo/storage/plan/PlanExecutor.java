@@ -1,11 +1,11 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.PartiallyApplied;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.PartiallyApplied;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.PlanJournalEntry.StepState;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.util.ArrayList;
@@ -44,9 +44,9 @@ public final class PlanExecutor<S> {
   /// Runs a new plan.
   ///
   /// @throws PartiallyApplied if a step fails after an irreversible one
-  /// @throws StorageSystemException if a step fails, the plan is cancelled or the journal cannot be
+  /// @throws StorageException if a step fails, the plan is cancelled or the journal cannot be
   ///   written
-  public PlanOutcome run() throws StorageSystemException {
+  public PlanOutcome run() throws StorageException {
     journal.write(entry);
     try {
       return runRemainingSteps();
@@ -59,8 +59,8 @@ public final class PlanExecutor<S> {
   /// dropped, as it may no longer be wanted. A volume rollback that has not taken effect is never
   /// applied late, because it would lose newer writes.
   ///
-  /// @throws StorageSystemException if the plan can be neither finished nor undone
-  public PlanOutcome resume() throws StorageSystemException {
+  /// @throws StorageException if the plan can be neither finished nor undone
+  public PlanOutcome resume() throws StorageException {
     reconcile();
     if (entry.stepsDone() < stepCount() && runner.isObsolete()) {
       return end(Result.UNDONE, "its target no longer exists");
@@ -89,8 +89,8 @@ public final class PlanExecutor<S> {
   /// Undoes an interrupted plan: all of it, or nothing if one step cannot be undone.
   ///
   /// @throws Refused if a step is irreversible
-  /// @throws StorageSystemException if undoing a step fails
-  public PlanOutcome undo() throws StorageSystemException {
+  /// @throws StorageException if undoing a step fails
+  public PlanOutcome undo() throws StorageException {
     reconcile();
     var applied = appliedSteps();
     for (int i = 0; i < stepCount(); i++) {
@@ -110,7 +110,7 @@ public final class PlanExecutor<S> {
 
   /// Checks the system for the result of interrupted steps. After the commit point of a rollback,
   /// an administrator may have done the next steps by hand to get the volume back.
-  private void reconcile() throws StorageSystemException {
+  private void reconcile() throws StorageException {
     runner.refresh();
     for (int i = 0; i < stepCount(); i++) {
       boolean followsCommit =
@@ -145,7 +145,7 @@ public final class PlanExecutor<S> {
     return entry.draft().plan().change() instanceof Change.RollBack;
   }
 
-  private void undoPartialSteps() throws StorageSystemException {
+  private void undoPartialSteps() throws StorageException {
     for (int i = 0; i < stepCount(); i++) {
       if (hasState(i, StepState.BEGUN) && runner.hasVisibleEffect(step(i))) {
         rollBack(i);
@@ -153,7 +153,7 @@ public final class PlanExecutor<S> {
     }
   }
 
-  private PlanOutcome runRemainingSteps() throws StorageSystemException, StepFailedException {
+  private PlanOutcome runRemainingSteps() throws StorageException, StepFailedException {
     for (int i = 0; i < stepCount(); i++) {
       if (!hasState(i, StepState.DONE)) {
         run(i);
@@ -169,7 +169,7 @@ public final class PlanExecutor<S> {
     return end(runner.pending().isEmpty() ? Result.DONE : Result.DELAYED, "done");
   }
 
-  private void run(int index) throws StorageSystemException, StepFailedException {
+  private void run(int index) throws StorageException, StepFailedException {
     progress.report(title(index), index, stepCount());
     if (progress.isCancelled()) {
       throw new StepFailedException(
@@ -190,8 +190,7 @@ public final class PlanExecutor<S> {
   // --- after a failure
 
   /// Undoes the plan or leaves it unfinished, and returns the failure to throw.
-  private StorageSystemException handleFailure(StorageSystemException failure)
-      throws StorageSystemException {
+  private StorageException handleFailure(StorageException failure) throws StorageException {
     runner.refresh();
     var applied = appliedSteps();
     if (applied.stream().anyMatch(i -> !runner.isReversible(step(i)))) {
@@ -224,14 +223,14 @@ public final class PlanExecutor<S> {
     return steps;
   }
 
-  private void rollBack(List<Integer> steps) throws StorageSystemException {
+  private void rollBack(List<Integer> steps) throws StorageException {
     for (int i : steps.reversed()) {
       progress.report("roll back: " + title(i), 0, 0);
       rollBack(i);
     }
   }
 
-  private void rollBack(int index) throws StorageSystemException {
+  private void rollBack(int index) throws StorageException {
     runner.refresh();
     if (runner.hasVisibleEffect(step(index))) {
       runner.rollBack(step(index));

@@ -1,12 +1,11 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.Denied;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.Denied;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -93,7 +92,7 @@ public final class PlanJournal<S> {
   }
 
   private Optional<UnfinishedPlan> readUnfinished(TrustedDirectory running, String name)
-      throws IOException, CommandFailed {
+      throws IOException {
     try {
       var entry = decode(name, running.readShared(name, MAX_ENTRY_BYTES));
       return entry.hasEnded() ? Optional.empty() : Optional.of(entry.toUnfinishedPlan());
@@ -113,7 +112,7 @@ public final class PlanJournal<S> {
   ///
   /// @throws Denied if a user other than the caller and root could have written them
   /// @throws CommandFailed if the entry cannot be read
-  public Optional<PlanJournalEntry<S>> loadForResume(String id) throws StorageSystemException {
+  public Optional<PlanJournalEntry<S>> loadForResume(String id) throws StorageException {
     if (unfinished(id).isEmpty()) {
       return Optional.empty();
     }

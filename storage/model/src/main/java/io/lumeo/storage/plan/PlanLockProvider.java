@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 
 /// An [extension][io.lumeo.storage.StorageSystem#extension] of a driver whose plans are invalidated
 /// by any change in their pool. A plan that waits for another writer is then always stale, so a
@@ -10,6 +10,6 @@ public interface PlanLockProvider {
   /// Acquires the lock under which a plan is applied. The calling thread may plan and apply while
   /// it holds the lock, and must release it itself. Programs other than Lumeo are not excluded.
   ///
-  /// @throws StorageSystemException as [PoolLockManager#acquire] does
-  PoolLockManager.HeldLock lock(Plan plan) throws StorageSystemException;
+  /// @throws StorageException as [PoolLockManager#acquire] does
+  PoolLockManager.HeldLock lock(Plan plan) throws StorageException;
 }

@@ -1,7 +1,7 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -13,8 +13,8 @@ public interface PlanStepRunner<S> {
 
   /// Rereads the system's state.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  void refresh() throws StorageSystemException;
+  /// @throws StorageException if the system cannot be queried
+  void refresh() throws StorageException;
 
   // --- step properties
 
@@ -52,8 +52,8 @@ public interface PlanStepRunner<S> {
   /// The reason why the step cannot run now, as a clause to follow a colon. Rereads the state if
   /// necessary.
   ///
-  /// @throws StorageSystemException if the system cannot be queried
-  Optional<String> blockingReason(S step) throws StorageSystemException;
+  /// @throws StorageException if the system cannot be queried
+  Optional<String> blockingReason(S step) throws StorageException;
 
   /// Whether all of the plan's targets are gone, so nothing is left to do.
   default boolean isObsolete() {
@@ -65,13 +65,13 @@ public interface PlanStepRunner<S> {
   /// Runs a step and verifies the result. The system's state takes precedence over the exit status.
   ///
   /// @throws StepFailedException if the step is known to have failed
-  /// @throws StorageSystemException if the result is unknown; execution then stops
-  void run(S step, ProgressMonitor progress) throws StepFailedException, StorageSystemException;
+  /// @throws StorageException if the result is unknown; execution then stops
+  void run(S step, ProgressMonitor progress) throws StepFailedException, StorageException;
 
   /// Undoes a step that has a visible effect, and verifies the result.
   ///
-  /// @throws StorageSystemException if the step could not be undone
-  void rollBack(S step) throws StorageSystemException;
+  /// @throws StorageException if the step could not be undone
+  void rollBack(S step) throws StorageException;
 
   // --- results
 
@@ -95,8 +95,8 @@ public interface PlanStepRunner<S> {
   ///
   /// @return the damage that the steps caused, if any. The plan then fails without a rollback, so
   ///   that a safety snapshot is kept
-  /// @throws StorageSystemException if the check cannot be run
-  default Optional<String> checkForDamage() throws StorageSystemException {
+  /// @throws StorageException if the check cannot be run
+  default Optional<String> checkForDamage() throws StorageException {
     return Optional.empty();
   }
 }

@@ -2,13 +2,13 @@ package io.lumeo.storage.plan;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Busy;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Busy;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -84,13 +84,13 @@ public final class PoolLockManager {
   /// @throws Busy if another process still holds it after the timeout
   /// @throws Cancelled if the thread is interrupted while it waits
   /// @throws CommandFailed if the lock file cannot be opened
-  public HeldLock acquire(String uuid, String description) throws StorageSystemException {
+  public HeldLock acquire(String uuid, String description) throws StorageException {
     var queue = queues.computeIfAbsent(uuid, _ -> new ReentrantLock(true));
     try {
       queue.lockInterruptibly();
       try {
         return awaitFile(queue, uuid, description);
-      } catch (StorageSystemException | InterruptedException e) {
+      } catch (StorageException | InterruptedException e) {
         queue.unlock();
         throw e;
       }
@@ -101,7 +101,7 @@ public final class PoolLockManager {
   }
 
   private HeldLock awaitFile(ReentrantLock queue, String uuid, String description)
-      throws StorageSystemException, InterruptedException {
+      throws StorageException, InterruptedException {
     var retry = new RetryWindow(timeout, POLL_INTERVAL);
     while (true) {
       try {
@@ -121,8 +121,7 @@ public final class PoolLockManager {
   ///
   /// @return empty if another thread or process holds it
   /// @throws CommandFailed if the lock file cannot be opened
-  public Optional<HeldLock> tryAcquire(String uuid, String description)
-      throws StorageSystemException {
+  public Optional<HeldLock> tryAcquire(String uuid, String description) throws StorageException {
     var queue = queues.computeIfAbsent(uuid, _ -> new ReentrantLock(true));
     if (!queue.tryLock()) {
       return Optional.empty();
@@ -132,7 +131,7 @@ public final class PoolLockManager {
     } catch (Busy elsewhere) {
       queue.unlock();
       return Optional.empty();
-    } catch (StorageSystemException e) {
+    } catch (StorageException e) {
       queue.unlock();
       throw e;
     }
@@ -172,7 +171,7 @@ public final class PoolLockManager {
   }
 
   private HeldLock lockFile(ReentrantLock queue, String uuid, String description)
-      throws StorageSystemException {
+      throws StorageException {
     var name = uuid + SUFFIX;
     try (var trusted = TrustedDirectory.openOrCreateForOwner(directory)) {
       var file = directory.toRealPath().resolve(name);
@@ -181,7 +180,7 @@ public final class PoolLockManager {
       }
       try {
         return new HeldLock(queue, lock(trusted.openLock(name), description), file);
-      } catch (Busy | IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException e) {
         OPEN_FILES.remove(file);
         throw e;
       }
@@ -193,8 +192,7 @@ public final class PoolLockManager {
     }
   }
 
-  private static FileChannel lock(FileChannel channel, String description)
-      throws IOException, Busy {
+  private static FileChannel lock(FileChannel channel, String description) throws IOException {
     try {
       if (!tryLock(channel)) {
         var holder = Channels.newInputStream(channel).readNBytes(MAX_PID_LENGTH);
@@ -203,7 +201,7 @@ public final class PoolLockManager {
       var pid = Long.toString(ProcessHandle.current().pid());
       channel.truncate(0).write(ByteBuffer.wrap(pid.getBytes(US_ASCII)));
       return channel;
-    } catch (Busy | IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       channel.close(); // otherwise the lock would be held until this process exits
       throw e;
     }

@@ -1,19 +1,19 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 
 /// Thrown if a step fails with a known result.
 public final class StepFailedException extends Exception {
   private static final long serialVersionUID = 1;
-  private final StorageSystemException failure;
+  private final StorageException failure;
 
-  public StepFailedException(StorageSystemException failure) {
+  public StepFailedException(StorageException failure) {
     super(failure.getMessage(), failure);
     this.failure = failure;
   }
 
   /// The failure to report to the caller.
-  public StorageSystemException failure() {
+  public StorageException failure() {
     return failure;
   }
 }

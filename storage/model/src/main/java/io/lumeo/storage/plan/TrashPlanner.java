@@ -1,8 +1,8 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Set;
@@ -11,7 +11,7 @@ import java.util.TreeSet;
 /// Plans deletion on every driver: to the trash, back from it, and permanently. The trash is a name
 /// and two tags on the volume itself, so it needs no other state and no free space.
 ///
-/// Methods throw [StorageSystemException] if a rule refuses the change. Not thread-safe.
+/// Methods throw [StorageException] if a rule refuses the change. Not thread-safe.
 public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) {
   /// The prefix of all names in the trash.
   public static final String NAME_PREFIX = "lumeo-trash-";
@@ -19,7 +19,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   /// Moves a volume to the trash. If it is there already, its expiry can only be brought forward.
   ///
   /// @throws Refused if it is held or the retention is negative
-  public B trash(Change.Trash change) throws StorageSystemException {
+  public B trash(Change.Trash change) throws StorageException {
     var volume = requireRemovable(change.volume());
     var name = nameOf(volume);
     if (change.timeToLive().isNegative()) {
@@ -49,7 +49,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   }
 
   private PlanBuilder.NameAndTags claimTrashName(VolumeRef volume, Set<String> tags)
-      throws StorageSystemException {
+      throws StorageException {
     var shortName = NAME_PREFIX + plan.id().shortId();
     try {
       return plan.claim(shortName + "-" + volume.name(), null, volume.uuid(), tags);
@@ -61,7 +61,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   /// Restores a volume under its former name.
   ///
   /// @throws Refused if it is not in the trash or the name is taken
-  public B restore(Change.RestoreFromTrash change) throws StorageSystemException {
+  public B restore(Change.RestoreFromTrash change) throws StorageException {
     var volume = plan.volume(change.volume());
     var former =
         VolumeTags.trashedNameIn(volume.tags())
@@ -82,7 +82,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   /// there.
   ///
   /// @throws Refused if it is held, renamed, not in the trash or not yet expired
-  public B purge(Change.Purge change) throws StorageSystemException {
+  public B purge(Change.Purge change) throws StorageException {
     var volume = requireRemovable(change.volume());
     checkNotRenamed(volume);
     if (!volume.tags().contains(VolumeTags.VERIFY) && !VolumeTags.isIncompleteCopy(volume.tags())) {
@@ -94,21 +94,21 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   /// Deletes a volume now, in the trash or not.
   ///
   /// @throws Refused if it is held, was renamed in the trash, or was unexpectedly restored
-  public B delete(Change.Delete change) throws StorageSystemException {
+  public B delete(Change.Delete change) throws StorageException {
     var volume = requireRemovable(change.volume());
     change.check(nameOf(volume), volume.tags());
     checkNotRenamed(volume);
     return plan.remove(volume.uuid());
   }
 
-  private VolumeRef requireRemovable(String uuid) throws StorageSystemException {
+  private VolumeRef requireRemovable(String uuid) throws StorageException {
     plan.checkNotHeld(uuid);
     plan.checkRemovable(uuid);
     return plan.volume(uuid);
   }
 
   /// Other tools are unaware of this trash, so a rename with them signals an intent to restore.
-  private void checkNotRenamed(VolumeRef volume) throws StorageSystemException {
+  private void checkNotRenamed(VolumeRef volume) throws StorageException {
     if (VolumeTags.isRenamedInTrash(volume.name(), volume.tags())
         && !plan.isInNativeTrash(volume.uuid())) {
       throw new Refused(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

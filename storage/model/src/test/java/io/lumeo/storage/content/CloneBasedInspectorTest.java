@@ -3,12 +3,12 @@ package io.lumeo.storage.content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryTest;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -42,7 +42,7 @@ class CloneBasedInspectorTest {
   private boolean hasClone;
 
   @Test
-  void theCloneExistsOnlyDuringTheInspection() throws StorageSystemException {
+  void theCloneExistsOnlyDuringTheInspection() throws StorageException {
     var inspector =
         inspector((_, clone, _, _) -> {
           assertThat(clone.tags()).contains(VolumeTags.VERIFY);
@@ -63,7 +63,7 @@ class CloneBasedInspectorTest {
   }
 
   @Test
-  void theCloneOfAKilledProcessIsFoundAndRemoved() throws StorageSystemException {
+  void theCloneOfAKilledProcessIsFoundAndRemoved() throws StorageException {
     hasClone = true;
     var inspector = inspector((_, _, _, _) -> RESULT);
     var leftover = inspector.leftovers().getFirst();
@@ -120,7 +120,7 @@ class CloneBasedInspectorTest {
     }
 
     @Override
-    public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
       plan.checkBelongsTo(name());
       plan.checkSameAs(plan(plan.change()));
       hasClone = plan.change() instanceof Change.CreateClone;

@@ -76,7 +76,7 @@ class DataChecksumsTest {
 
   @Test
   void anUnusableDeviceIsNotTakenForBadSectors() {
-    var failure = new StorageException.Failed("the pool has failed");
+    var failure = new StorageException.Unavailable("the pool has failed");
     var disk =
         new Disk(_ -> {
           throw failure;

@@ -2,8 +2,8 @@ package io.lumeo.storage.content;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +32,7 @@ class JobMemoryTest {
     try (var _ = budget.acquire(6, new Impatient())) {
       budget.acquire(4, new Impatient()).close();
       assertThatThrownBy(() -> budget.acquire(5, new Impatient()))
-          .isInstanceOf(StorageSystemException.Cancelled.class);
+          .isInstanceOf(StorageException.Cancelled.class);
     }
     budget.acquire(11, new Impatient()).close();
   }

@@ -3,7 +3,7 @@ package io.lumeo.storage.content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.block.StorageException.Cancelled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

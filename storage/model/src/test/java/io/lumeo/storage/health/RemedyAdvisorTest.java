@@ -3,6 +3,7 @@ package io.lumeo.storage.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -14,7 +15,6 @@ import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
@@ -237,7 +237,7 @@ public class RemedyAdvisorTest {
   void aRejectedChangeGetsNoCommand() {
     var refusing =
         advisor(_ -> {
-          throw new StorageSystemException.Busy("in use");
+          throw new StorageException.Busy("in use");
         });
     says(refusing.extendVolume(DATA), "This cannot be fixed now: in use.");
     says(refusing.repair(THIN), "This cannot be fixed now: in use.");
@@ -329,7 +329,7 @@ public class RemedyAdvisorTest {
 
   private static RemedyAdvisor refusingWith(String why, Remedy... remedies) {
     return advisor(_ -> {
-      throw new StorageSystemException.Refused(why, remedies);
+      throw new StorageException.Refused(why, remedies);
     });
   }
 
@@ -356,7 +356,7 @@ public class RemedyAdvisorTest {
                     "here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of()),
                 change -> {
                   if (change.equals(new Change.Delete("held"))) {
-                    throw new StorageSystemException.Refused("it is held");
+                    throw new StorageException.Refused("it is held");
                   }
                   return plan(change);
                 },
@@ -410,7 +410,7 @@ public class RemedyAdvisorTest {
   private static RemedyAdvisor withCapacityFor(long mib) {
     return advisor(change -> {
       if (change instanceof Change.ExtendPoolData data && data.sizeBytes() > mib * MIB) {
-        throw new StorageSystemException.OutOfSpace("no room", 1);
+        throw new StorageException.OutOfSpace("no room", 1);
       }
       return plan(change);
     });

@@ -3,8 +3,8 @@ package io.lumeo.storage.naming;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.InventoryTest;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
@@ -25,7 +25,7 @@ class SnapshotSelectorTest {
   private static final Volume MIDNIGHT = volume("midnight", "photos", "2026-03-10T16:00:00Z");
 
   @Test
-  void aDayMeansTheNewestSnapshotAtItsEndInTheCallersZone() throws StorageSystemException {
+  void aDayMeansTheNewestSnapshotAtItsEndInTheCallersZone() throws StorageException {
     var selector = among(PHOTOS, MIDNIGHT, MONDAY, TUESDAY);
 
     assertThat(selector.select("photos@yesterday")).isEqualTo(TUESDAY);
@@ -34,20 +34,20 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void aDateInTheFutureIsOverruledByTheSequenceOrRefused() throws StorageSystemException {
+  void aDateInTheFutureIsOverruledByTheSequenceOrRefused() throws StorageException {
     var future = volume("future", "photos", "2027-04-15T00:00:00Z");
     var ordered = among(PHOTOS, numbered(future, 1), numbered(MONDAY, 2));
 
     assertThat(ordered.select("photos@latest").name()).isEqualTo("monday");
     for (var path : List.of("photos@latest", "photos@yesterday")) {
       assertThatThrownBy(() -> among(PHOTOS, future, MONDAY).select(path))
-          .isInstanceOf(StorageSystemException.Refused.class)
+          .isInstanceOf(StorageException.Refused.class)
           .hasMessageContaining("photos@future is dated in the future");
     }
   }
 
   @Test
-  void aClockThatWasSetBackDoesNotChangeTheOrder() throws StorageSystemException {
+  void aClockThatWasSetBackDoesNotChangeTheOrder() throws StorageException {
     var selector = among(PHOTOS, numbered(MIDNIGHT, 1), numbered(MONDAY, 2));
 
     assertThat(selector.select("photos@latest").name()).isEqualTo("monday");
@@ -56,7 +56,7 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void aNameThatTwoVolumesUseNeedsItsVolume() throws StorageSystemException {
+  void aNameThatTwoVolumesUseNeedsItsVolume() throws StorageException {
     var mail = volume("mail", null, "2026-03-01T00:00:00Z");
     var aliased =
         volume(
@@ -83,7 +83,7 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void aNameWinsOverATime() throws StorageSystemException {
+  void aNameWinsOverATime() throws StorageException {
     var called = volume("latest", "photos", "2026-03-02T00:00:00Z");
 
     assertThat(among(PHOTOS, called, MONDAY).select("photos@latest")).isEqualTo(called);
@@ -91,14 +91,14 @@ class SnapshotSelectorTest {
   }
 
   @Test
-  void theTrashIsNotSelected() throws StorageSystemException {
+  void theTrashIsNotSelected() throws StorageException {
     var trashed = volume("gone", "photos", "2026-03-10T00:00:00Z", VolumeTags.trash("tuesday"));
 
     assertThat(among(PHOTOS, MONDAY, trashed).select("photos@latest")).isEqualTo(MONDAY);
   }
 
   @Test
-  void copiesAreFoundByTheNameOfTheirVolumeUnlessTwoHaveIt() throws StorageSystemException {
+  void copiesAreFoundByTheNameOfTheirVolumeUnlessTwoHaveIt() throws StorageException {
     var here = volume("c1", "x", "2026-03-09T00:00:00Z", VolumeTags.copiedFrom("a", "vg0/photos"));
     var other = volume("c2", "y", "2026-03-09T00:00:00Z", VolumeTags.copiedFrom("b", "photos"));
 
@@ -116,7 +116,7 @@ class SnapshotSelectorTest {
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-13-01"))
         .hasMessageContaining("neither a snapshot nor a valid date");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@friday"))
-        .isInstanceOf(StorageSystemException.NotFound.class);
+        .isInstanceOf(StorageException.NotFound.class);
   }
 
   private static SnapshotSelector among(Volume... volumes) {

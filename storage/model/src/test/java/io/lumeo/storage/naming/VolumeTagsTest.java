@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
@@ -71,14 +71,14 @@ class VolumeTagsTest {
   @Test
   void rejectsReservedTagsAndRemovalOfHeldVolumes() {
     assertThatThrownBy(() -> VolumeTags.checkNotReserved(tags("a", VolumeTags.MANAGED)))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("the tag lumeo.managed is reserved by Lumeo");
     assertThatCode(() -> VolumeTags.checkForNewVolume(tags("a", VolumeTags.MANAGED)))
         .doesNotThrowAnyException();
     assertThat(VolumeTags.withoutReserved(tags("a", VolumeTags.CLONE, "lumeo.policy=web")))
         .containsExactlyInAnyOrder("a", "lumeo.policy=web");
     assertThatThrownBy(() -> VolumeTags.checkNotHeld("vg/s", tags("lumeo.hold=ada")))
-        .isInstanceOf(StorageSystemException.Refused.class)
+        .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("vg/s is held by ada");
   }
 

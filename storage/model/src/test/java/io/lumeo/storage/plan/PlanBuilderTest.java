@@ -3,11 +3,11 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.AlreadyExists;
+import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.holder.VolumeHolders;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.AlreadyExists;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeRef;
@@ -39,7 +39,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aSecondSnapshotOfOneNameGetsAnAlias() throws StorageSystemException {
+  void aSecondSnapshotOfOneNameGetsAnAlias() throws StorageException {
     var name = "x".repeat(127);
     assertThat(snapshot("a", name).storedName()).isEqualTo(name);
     var second = snapshot("b", name);
@@ -52,7 +52,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void namesWithinOnePlanAreDistinct() throws StorageSystemException {
+  void namesWithinOnePlanAreDistinct() throws StorageException {
     var plan = new Builder();
     plan.newSnapshot("a", "s", Set.of());
     assertThat(plan.newSnapshot("b", "s", Set.of()).storedName()).startsWith("s+");
@@ -73,7 +73,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aCloneInheritsTheSectorSize() throws StorageSystemException {
+  void aCloneInheritsTheSectorSize() throws StorageException {
     assertThat(new Builder().newClone(new Change.CreateClone("a", "c", true, tags())).tags())
         .contains(
             VolumeTags.CLONE,
@@ -83,7 +83,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void anIncompleteCopyCanOnlyBePurged() throws StorageSystemException {
+  void anIncompleteCopyCanOnlyBePurged() throws StorageException {
     var copy =
         new Builder()
             .newCopy(
@@ -97,7 +97,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aRenameDropsTheAlias() throws StorageSystemException {
+  void aRenameDropsTheAlias() throws StorageException {
     snapshot("a", "s");
     var rename = new Change.Rename(snapshot("b", "s").uuid(), "t");
     assertThat(new Builder().rename(rename).build("test", rename, "p", 1).plan().expected())
@@ -108,7 +108,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aHoldPreventsDeletion() throws StorageSystemException {
+  void aHoldPreventsDeletion() throws StorageException {
     new Builder().setTags(new Change.SetTags("a", tags(VolumeTags.hold("ann")), tags()));
     assertThatThrownBy(() -> trash().delete(new Change.Delete("a")))
         .hasMessageContaining("held by ann");
@@ -118,7 +118,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void anExpiryIsOnlyBroughtForward() throws StorageSystemException {
+  void anExpiryIsOnlyBroughtForward() throws StorageException {
     var purge = new Change.Purge("a");
     assertThatThrownBy(() -> trash().purge(purge)).hasMessageContaining("not in the trash");
     assertThat(trash().trash(new Change.Trash("a", Duration.ofDays(1))).steps())
@@ -132,7 +132,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aSnapshotIsRestoredAlthoughAnotherVolumeUsesItsName() throws StorageSystemException {
+  void aSnapshotIsRestoredAlthoughAnotherVolumeUsesItsName() throws StorageException {
     var uuid = snapshot("a", "s").uuid();
     trash().trash(new Change.Trash(uuid, Duration.ZERO));
     snapshot("b", "s");
@@ -159,7 +159,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void anExtensionNeverShrinks() throws StorageSystemException {
+  void anExtensionNeverShrinks() throws StorageException {
     var change = new Change.ExtendVolume("a", 1024, Change.FileSystemResize.LEAVE);
     assertThat(new Builder().describeExtension(change, 512)).contains("extend 'a' to 1 KiB");
     assertThat(new Builder().describeExtension(change, 1024)).isEmpty();
@@ -168,7 +168,7 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aRollbackWithoutSafetySnapshotWarns() throws StorageSystemException {
+  void aRollbackWithoutSafetySnapshotWarns() throws StorageException {
     var change = new Change.RollBack("a", snapshot("a", "s").uuid(), true, null);
     var builder = new Builder();
     builder.checkWritable(change.subject());
@@ -182,13 +182,13 @@ class PlanBuilderTest {
   }
 
   @Test
-  void aHolderProtectsItsVolumeUntilItIsDetached() throws StorageSystemException {
+  void aHolderProtectsItsVolumeUntilItIsDetached() throws StorageException {
     var rename = new Change.Rename("a", "c");
     updateHolders(Change.HolderAction.PUBLISH);
 
     for (var change : List.<Change>of(rename, new Change.Activate("a", false))) {
       assertThatThrownBy(() -> new Builder().checkNotAttached(change))
-          .isInstanceOf(StorageSystemException.Busy.class)
+          .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("'a' is attached by node@one");
     }
     assertThatThrownBy(() ->
@@ -199,7 +199,7 @@ class PlanBuilderTest {
     new Builder().checkNotAttached(rename);
   }
 
-  private void updateHolders(Change.HolderAction action) throws StorageSystemException {
+  private void updateHolders(Change.HolderAction action) throws StorageException {
     holders =
         new Builder()
             .updateHolders(new Change.UpdateHolders("a", action, List.of("one")))
@@ -207,7 +207,7 @@ class PlanBuilderTest {
             .next();
   }
 
-  private VolumeRef snapshot(String volume, String name) throws StorageSystemException {
+  private VolumeRef snapshot(String volume, String name) throws StorageException {
     var naming = new Builder().newSnapshot(volume, name, Set.of());
     var snapshot =
         new VolumeRef("id-" + volume + name, naming.storedName(), true, volume, naming.tags());

@@ -3,13 +3,13 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.StorageException.Cancelled;
+import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.block.StorageException.PartiallyApplied;
+import io.lumeo.block.StorageException.Refused;
+import io.lumeo.block.StorageException.TimedOut;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystemException.PartiallyApplied;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.TimedOut;
 import io.lumeo.storage.plan.PlanJournalEntry.StepState;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.io.IOException;
@@ -103,7 +103,7 @@ class PlanExecutorTest {
 
     @Override
     public void run(FakeStep step, ProgressMonitor progress)
-        throws StepFailedException, StorageSystemException {
+        throws StepFailedException, StorageException {
       if (step.text().equals(failing)) {
         items.add("half " + step.text());
         throw new StepFailedException(new CommandFailed("no " + step.text()));
@@ -115,7 +115,7 @@ class PlanExecutorTest {
     }
 
     @Override
-    public void rollBack(FakeStep step) throws StorageSystemException {
+    public void rollBack(FakeStep step) throws StorageException {
       if (step.text().equals(stuck)) {
         throw new PartiallyApplied(step.text() + " stays", new CommandFailed("stuck"));
       }
@@ -178,7 +178,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void runsStepsInOrderAndReportsTheOutcome() throws StorageSystemException {
+  void runsStepsInOrderAndReportsTheOutcome() throws StorageException {
     var outcome =
         execution(entry(new FakeStep("kept", Kind.BACKUP), plain("a"), irreversible("b"))).run();
     assertThat(outcome.result()).isEqualTo(Result.DONE);
@@ -190,7 +190,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void deferredEffectsGiveADelayedResult() throws StorageSystemException {
+  void deferredEffectsGiveADelayedResult() throws StorageException {
     shelf.pending = List.of("when nobody looks");
     var outcome = execution(entry(plain("a"))).run();
     assertThat(outcome.result()).isEqualTo(Result.DELAYED);
@@ -198,7 +198,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void aFailedStepRollsBackEarlierSteps() throws StorageSystemException {
+  void aFailedStepRollsBackEarlierSteps() throws StorageException {
     shelf.failing = "b";
     assertThatThrownBy(() -> execution(entry(plain("a"), plain("b"), plain("c"))).run())
         .isInstanceOf(CommandFailed.class)
@@ -208,7 +208,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void irreversibleStepsStayUntilThePlanIsResumed() throws StorageSystemException {
+  void irreversibleStepsStayUntilThePlanIsResumed() throws StorageException {
     var entry = entry(irreversible("a"), plain("b"));
     shelf.hindered = "b";
     assertThatThrownBy(() -> execution(entry).run())
@@ -226,7 +226,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void resumeRollsBackABlockedPlan() throws StorageSystemException {
+  void resumeRollsBackABlockedPlan() throws StorageException {
     shelf.items.add("a");
     shelf.hindered = "b";
     var outcome = execution(entry(plain("a"), plain("b")).withState(0, StepState.DONE)).resume();
@@ -236,7 +236,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void resumeChecksAStepWithUnknownOutcome() throws StorageSystemException {
+  void resumeChecksAStepWithUnknownOutcome() throws StorageException {
     shelf.hanging = "b";
     var entry = entry(plain("a"), plain("b"), plain("c"));
     assertThatThrownBy(() -> execution(entry).run()).isInstanceOf(TimedOut.class);
@@ -247,7 +247,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void resumeDropsAnUnstartedPlanAndItsPartialEffects() throws StorageSystemException {
+  void resumeDropsAnUnstartedPlanAndItsPartialEffects() throws StorageException {
     shelf.items.add("half a");
     var outcome = execution(entry(plain("a"), plain("b")).withState(0, StepState.BEGUN)).resume();
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
@@ -257,7 +257,7 @@ class PlanExecutorTest {
 
   /// The volume has been written to since, and no snapshot has those writes.
   @Test
-  void resumeNeverAppliesAVolumeRollbackLate() throws StorageSystemException {
+  void resumeNeverAppliesAVolumeRollbackLate() throws StorageException {
     var wanted = new Change.RollBack("v", "s", true, "safety");
     shelf.items.add("safety");
     var begun = entry(wanted, plain("safety"), irreversible("merge"), plain("rest"));
@@ -278,7 +278,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void resumeHandlesADeletedTarget() throws StorageSystemException {
+  void resumeHandlesADeletedTarget() throws StorageException {
     shelf.emptied = true;
     var outcome =
         execution(entry(irreversible("a"), plain("b")).withState(0, StepState.DONE)).resume();
@@ -286,7 +286,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void undoRunsInReverseOrder() throws StorageSystemException {
+  void undoRunsInReverseOrder() throws StorageException {
     shelf.items.addAll(List.of("a", "b"));
     var begun =
         entry(plain("a"), plain("b")).withState(0, StepState.DONE).withState(1, StepState.BEGUN);
@@ -304,7 +304,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void reportsAFailedUndo() throws StorageSystemException {
+  void reportsAFailedUndo() throws StorageException {
     shelf.failing = "b";
     shelf.stuck = "a";
     assertThatThrownBy(() -> execution(entry(plain("a"), plain("b"))).run())
@@ -314,7 +314,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void aPlanIsStoppedBetweenTwoSteps() throws StorageSystemException {
+  void aPlanIsStoppedBetweenTwoSteps() throws StorageException {
     assertThatThrownBy(() -> stoppedBefore("b", entry(plain("a"), plain("b"))).run())
         .isInstanceOf(Cancelled.class)
         .hasMessageContaining("was stopped before it could b");
@@ -344,7 +344,7 @@ class PlanExecutorTest {
   }
 
   @Test
-  void entriesRoundTrip() throws StorageSystemException, IOException {
+  void entriesRoundTrip() throws IOException {
     var entry = entry(plain("a"), new FakeStep("b", Kind.HARMLESS)).withState(0, StepState.DONE);
     journal().write(entry);
     assertThat(journal().loadForResume(entry.id())).contains(entry);

@@ -3,7 +3,7 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -51,7 +51,7 @@ class PlanJournalIT {
 
     assertThat(journal.unfinished()).hasSize(3);
     assertThatThrownBy(() -> journal.loadForResume(id(1)))
-        .isInstanceOf(StorageSystemException.Denied.class)
+        .isInstanceOf(StorageException.Denied.class)
         .hasMessageContainingAll("the user who started it", "belongs to user " + SERVER);
     assertThatThrownBy(() -> journal.loadForResume(id(2)))
         .hasMessageContaining("writable by other users");

@@ -3,7 +3,7 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ class PlanJournalTest {
           "id" : "               | "id" : "../       | is not a plan id
           """)
   void aDamagedOrForeignEntryIsRefused(String intact, String damaged, String message)
-      throws IOException, StorageSystemException {
+      throws IOException {
     var journal = journal(directory);
     journal.write(entry(0));
     assertThat(journal.unfinished()).containsExactly(entry(0).toUnfinishedPlan());
@@ -64,12 +64,12 @@ class PlanJournalTest {
     Files.writeString(file, Files.readString(file).replace(intact, damaged));
 
     assertThatThrownBy(journal::unfinished)
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContainingAll(file.toString(), message, "move the file away");
   }
 
   @Test
-  void listsUnfinishedPlansOldestFirst() throws StorageSystemException {
+  void listsUnfinishedPlansOldestFirst() throws StorageException {
     assertThat(journal(directory.resolve("none")).unfinished()).isEmpty();
     var written = List.of(entry(1), entry(2), entry(3));
     for (var entry : written) {
@@ -82,7 +82,7 @@ class PlanJournalTest {
   }
 
   @Test
-  void movesFinishedPlansToABoundedHistory() throws StorageSystemException, IOException {
+  void movesFinishedPlansToABoundedHistory() throws IOException {
     for (int i = 0; i < 210; i++) {
       journal(directory).write(entry(i).withEnding("done"));
     }
@@ -96,13 +96,13 @@ class PlanJournalTest {
   }
 
   @Test
-  void reportsTornFilesAndIgnoresTemporaryOnes() throws StorageSystemException, IOException {
+  void reportsTornFilesAndIgnoresTemporaryOnes() throws IOException {
     journal(directory).write(entry(1));
     Files.writeString(directory.resolve(id(1) + ".json.new"), "1");
     assertThat(journal(directory).unfinished()).hasSize(1);
     Files.writeString(directory.resolve(id(1) + ".json"), "1");
     assertThatThrownBy(() -> journal(directory).unfinished())
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContaining("cannot be read");
   }
 
@@ -110,7 +110,7 @@ class PlanJournalTest {
   void aJournalThatCannotBeWrittenStopsThePlan() throws IOException {
     var file = Files.writeString(directory.resolve("file"), "in the way");
     assertThatThrownBy(() -> journal(file).write(entry(1)))
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContaining("nothing is changed");
   }
 }

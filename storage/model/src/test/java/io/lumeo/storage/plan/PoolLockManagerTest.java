@@ -3,7 +3,7 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ class PoolLockManagerTest {
             .start(() -> {
               try (var _ = locks.acquire("u", "pool p")) {
                 order.add("second");
-              } catch (StorageSystemException e) {
+              } catch (StorageException e) {
                 order.add(e.getMessage());
               }
             });
@@ -57,7 +57,7 @@ class PoolLockManagerTest {
     var obstacle = Files.createFile(directory.resolve("locks"));
     var locks = new PoolLockManager(obstacle);
     assertThatThrownBy(() -> locks.tryAcquire("u", "pool p"))
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageStartingWith("cannot lock pool p using " + obstacle.resolve("u.lock"));
     Files.delete(obstacle);
     var another =
@@ -71,10 +71,10 @@ class PoolLockManagerTest {
   }
 
   @Test
-  void aConflictNamesThePidAndAffectsOnlyOnePool() throws StorageSystemException {
+  void aConflictNamesThePidAndAffectsOnlyOnePool() throws StorageException {
     try (var _ = new PoolLockManager(directory).acquire("u", "pool p")) {
       assertThatThrownBy(() -> new PoolLockManager(directory, Duration.ZERO).acquire("u", "pool p"))
-          .isInstanceOf(StorageSystemException.Busy.class)
+          .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining(
               "pool p is being changed by process " + ProcessHandle.current().pid());
       new PoolLockManager(directory).acquire("v", "pool q").close();
@@ -83,7 +83,7 @@ class PoolLockManagerTest {
   }
 
   @Test
-  void listsLocksUntilTheyAreDeleted() throws StorageSystemException {
+  void listsLocksUntilTheyAreDeleted() throws StorageException {
     var locks = new PoolLockManager(directory.resolve("locks"));
     assertThat(locks.list()).isEmpty();
     locks.acquire("u", "pool p").close();
@@ -104,7 +104,7 @@ class PoolLockManagerTest {
     assertThat(waiting.get()).isTrue();
   }
 
-  private boolean takeAndGiveUp() throws StorageSystemException {
+  private boolean takeAndGiveUp() throws StorageException {
     try (var _ = new PoolLockManager(directory).acquire("u", "pool p")) {
       return true;
     }
@@ -140,7 +140,7 @@ class PoolLockManagerTest {
     Files.createSymbolicLink(directory.resolve("u.lock"), precious);
     for (var attempt = 0; attempt < 2; attempt++) {
       assertThatThrownBy(() -> locks.acquire("u", "pool p"))
-          .isInstanceOf(StorageSystemException.CommandFailed.class)
+          .isInstanceOf(StorageException.CommandFailed.class)
           .hasMessageContainingAll("cannot lock pool p", "is a link");
     }
     StateFileWriter.write(Files.createSymbolicLink(directory.resolve("mark"), precious), "marked");
@@ -159,7 +159,7 @@ class PoolLockManagerTest {
               .start(() -> {
                 try (var _ = locks.acquire("u", "pool p")) {
                   said.add("taken");
-                } catch (StorageSystemException e) {
+                } catch (StorageException e) {
                   said.add(e.getMessage());
                 }
               });
@@ -173,7 +173,7 @@ class PoolLockManagerTest {
   void reportsAnUncreatableDirectory() throws IOException {
     var file = Files.writeString(directory.resolve("file"), "in the way");
     assertThatThrownBy(() -> new PoolLockManager(file).acquire("u", "pool p"))
-        .isInstanceOf(StorageSystemException.CommandFailed.class)
+        .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContaining("pool p");
   }
 }

@@ -437,7 +437,7 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
             "the file metadata is damaged (%s); check the disk. On starting, a master recovers it from its log or from the other masters"
                 .formatted(failure.getMessage()),
             failure)
-        : new StorageException.Failed(
+        : new StorageException.Unavailable(
             "cannot access the file metadata (%s); check the disk, and restart this master"
                 .formatted(failure.getMessage()),
             failure);
