@@ -52,7 +52,7 @@ record UnauditedChangeRejector(Supplier<Throwable> cause, PendingAuditEvents eve
           result = AuditResult.DONE;
           return outcome;
         } catch (IOException e) {
-          throw StorageException.withContext("record the extension", e);
+          throw StorageException.from("record the extension", e);
         } finally {
           events.addPoolChange("pool.extend", result, description);
         }

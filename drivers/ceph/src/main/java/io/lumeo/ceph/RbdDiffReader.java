@@ -154,6 +154,9 @@ final class RbdDiffReader implements AutoCloseable {
 
   /// Returns the command's error if it failed, otherwise the parse error.
   private StorageException failure(IOException cause) {
+    if (cause instanceof StorageException known) {
+      return known;
+    }
     try {
       if (cause instanceof EOFException && in.read() < 0) {
         export.get();

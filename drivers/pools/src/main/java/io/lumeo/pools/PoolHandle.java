@@ -421,8 +421,9 @@ public class PoolHandle implements Closeable {
   ///
   /// @throws StorageException.Busy if it is held or has clients
   public void delete(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
+    var tags = volumes.get(volume.id()).tags();
     try {
-      VolumeTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());
+      VolumeTags.checkNotHeld(volume.name(), tags);
     } catch (StorageException.Refused e) {
       throw new StorageException.Busy(String.valueOf(e.getMessage()));
     }

@@ -29,7 +29,7 @@ final class PoolRangeChannel extends ForwardingRangeChannel {
         throw busy;
       }
     } catch (IOException e) {
-      throw StorageException.withContext("close the pool", e);
+      throw StorageException.from("close the pool", e);
     }
   }
 
@@ -38,7 +38,7 @@ final class PoolRangeChannel extends ForwardingRangeChannel {
     try {
       return pool.call(_ -> call.apply(channel));
     } catch (IOException e) {
-      throw StorageException.withContext("reach the pool", e);
+      throw StorageException.from("reach the pool", e);
     }
   }
 }

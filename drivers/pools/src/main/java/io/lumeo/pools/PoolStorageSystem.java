@@ -287,7 +287,7 @@ public final class PoolStorageSystem implements StorageSystem {
         }
         return new SnapshotDelta(written, emptied);
       } catch (IOException e) {
-        throw StorageException.withContext("list the changed blocks of '%s'".formatted(newer), e);
+        throw StorageException.from("list the changed blocks of '%s'".formatted(newer), e);
       }
     });
   }
@@ -332,7 +332,7 @@ public final class PoolStorageSystem implements StorageSystem {
         throw e;
       }
     } catch (IOException e) {
-      throw StorageException.withContext("open a volume of " + name, e);
+      throw StorageException.from("open a volume of " + name, e);
     }
   }
 
@@ -418,7 +418,7 @@ public final class PoolStorageSystem implements StorageSystem {
       try (var device = pool.volumes().open(volume.id())) {
         return work.run(device);
       } catch (IOException e) {
-        throw StorageException.withContext("%s '%s'".formatted(verb, volume.name()), e);
+        throw StorageException.from("%s '%s'".formatted(verb, volume.name()), e);
       }
     });
   }
@@ -472,7 +472,7 @@ public final class PoolStorageSystem implements StorageSystem {
     try (var use = connections.acquire()) {
       return use.change(work);
     } catch (IOException e) {
-      throw StorageException.withContext("reach the pool of " + name, e);
+      throw StorageException.from("reach the pool of " + name, e);
     }
   }
 
@@ -481,7 +481,7 @@ public final class PoolStorageSystem implements StorageSystem {
     try (var use = connections.acquire()) {
       return use.call(work);
     } catch (IOException e) {
-      throw StorageException.withContext("reach the pool of " + name, e);
+      throw StorageException.from("reach the pool of " + name, e);
     }
   }
 
@@ -673,7 +673,7 @@ public final class PoolStorageSystem implements StorageSystem {
       try (var device = devices.open(clone.name())) {
         return host.inspect(inspection, device, request, progress);
       } catch (IOException e) {
-        throw StorageException.withContext("reach the pool of " + name, e);
+        throw StorageException.from("reach the pool of " + name, e);
       }
     };
   }

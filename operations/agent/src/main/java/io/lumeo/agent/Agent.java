@@ -573,7 +573,7 @@ public final class Agent implements AutoCloseable {
   private void reportFailure(String name, String record, Throwable problem) {
     LOG.log(
         System.Logger.Level.WARNING, () -> "%s: %s".formatted(name, problem.getMessage()), problem);
-    if (problem instanceof IOException) {
+    if (problem instanceof IOException && !(problem instanceof StorageException)) {
       try {
         state
             .problems()

@@ -138,7 +138,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
             .ifPresent(io -> sources.add(IoSource.ofVolume(status.attachment().volumeUuid(), io)));
       }
     } catch (IOException e) {
-      throw StorageException.withContext("read the I/O counters of attached volumes", e);
+      throw StorageException.from("read the I/O counters of attached volumes", e);
     }
     return own.plus(IoSample.of(sources));
   }

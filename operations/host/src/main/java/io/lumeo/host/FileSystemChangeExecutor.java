@@ -126,7 +126,7 @@ record FileSystemChangeExecutor(
             status.attachment().id(), volume(driver.basicInventory()).sizeBytes(), true);
       }
     } catch (IOException e) {
-      throw StorageException.withContext(title, e);
+      throw StorageException.from(title, e);
     }
     progress.report("done", 1, 1);
     return new PlanOutcome(

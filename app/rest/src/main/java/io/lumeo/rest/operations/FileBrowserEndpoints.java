@@ -98,8 +98,6 @@ final class FileBrowserEndpoints implements EndpointGroup {
         out -> {
           try (var _ = reserveMount()) {
             service.write(source, partition, path, out);
-          } catch (StorageException failure) {
-            throw new IOException(failure.getMessage(), failure);
           }
         };
     var response =

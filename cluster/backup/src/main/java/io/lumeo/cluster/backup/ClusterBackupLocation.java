@@ -47,9 +47,7 @@ public final class ClusterBackupLocation implements Closeable {
   private ClusterBackupLocation(
       String address, Function<String, Optional<String>> environment, @Nullable BackupId selected)
       throws IOException {
-    this.objects =
-        RepositoryBackupStore.call(
-            () -> ObjectStores.open(address, environment, RateLimiter.unlimited()));
+    this.objects = ObjectStores.open(address, environment, RateLimiter.unlimited());
     this.environment = environment;
     this.selected = selected;
   }
@@ -98,23 +96,16 @@ public final class ClusterBackupLocation implements Closeable {
               .formatted(this));
     }
     catalog = owner;
-    if (RepositoryBackupStore.call(
-            () -> owner == null ? BackupCatalog.idOf(objects) : owner.requireExpected(objects))
-        .isEmpty()) {
+    if ((owner == null ? BackupCatalog.idOf(objects) : owner.requireExpected(objects)).isEmpty()) {
       repository =
           new RepositoryBackupStore(
-              RepositoryBackupStore.call(
-                  () -> ResticRepository.create(objects, password(), InstantSource.system())),
-              catalog);
+              ResticRepository.create(objects, password(), InstantSource.system()), catalog);
       warnings.accept(
           "created the repository %s; %s".formatted(this, ResticRepository.PASSWORD_WARNING));
     }
     var _ = repository();
     if (owner != null) {
-      RepositoryBackupStore.call(() -> {
-        owner.remember(objects.name(), BackupCatalog.idOf(objects).orElseThrow());
-        return owner;
-      });
+      owner.remember(objects.name(), BackupCatalog.idOf(objects).orElseThrow());
     }
   }
 
@@ -162,13 +153,11 @@ public final class ClusterBackupLocation implements Closeable {
     var versions = new HashMap<>(repository().versions());
     versions.keySet().removeIf(name -> !kind.isName(name));
     int total = versions.size();
-    var contents =
-        RepositoryBackupStore.call(() -> {
-          if (adopt) {
-            owner.adopt(versions.values());
-          }
-          return owner.read();
-        });
+
+    if (adopt) {
+      owner.adopt(versions.values());
+    }
+    var contents = owner.read();
     versions.values().removeIf(version -> !contents.owns(version));
     var expired =
         repository().timeline(kind).oldestFirst().reversed().stream()
@@ -240,8 +229,8 @@ public final class ClusterBackupLocation implements Closeable {
       requireOneHistory(backups.versions(), kind);
     }
     var timeline = store().timeline(kind);
-    return RepositoryBackupStore.call(
-            () -> timeline.newestBefore(Instant.MAX, Instant.now(), name -> name))
+    return timeline
+        .newestBefore(Instant.MAX, Instant.now(), name -> name)
         .map(name -> new BackupId(kind, name));
   }
 
@@ -250,8 +239,7 @@ public final class ClusterBackupLocation implements Closeable {
       return store;
     }
     boolean isRepository =
-        ObjectStores.isBucket(objects.name())
-            || RepositoryBackupStore.call(() -> ResticRepository.exists(objects));
+        ObjectStores.isBucket(objects.name()) || ResticRepository.exists(objects);
     return isRepository ? repository() : new LocalBackupStore(Path.of(objects.name()));
   }
 
@@ -259,9 +247,7 @@ public final class ClusterBackupLocation implements Closeable {
     if (repository == null) {
       repository =
           new RepositoryBackupStore(
-              RepositoryBackupStore.call(
-                  () -> ResticRepository.open(objects, password(), InstantSource.system())),
-              catalog);
+              ResticRepository.open(objects, password(), InstantSource.system()), catalog);
     }
     return repository;
   }

@@ -19,7 +19,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
@@ -54,10 +53,6 @@ final class RepositoryBackupStore implements ClusterBackupStore {
   /// Writes the body of a file, and returns the header that precedes it.
   interface BodyWriter {
     byte[] writeTo(OutputStream out) throws IOException;
-  }
-
-  interface RepositoryCall<T> {
-    T run() throws StorageException;
   }
 
   /// @param catalog null if no installation is to own new backups
@@ -103,9 +98,9 @@ final class RepositoryBackupStore implements ClusterBackupStore {
       throw new StorageException.NotFound(
           "%s has no backup named %s".formatted(repository.name(), name));
     }
-    var blobs = call(() -> BlobReader.open(repository, ProgressMonitor.none()));
+    var blobs = BlobReader.open(repository, ProgressMonitor.none());
     var files = new HashMap<String, TreeNode>();
-    for (var root : call(() -> blobs.readTree(snapshot.tree()))) {
+    for (var root : blobs.readTree(snapshot.tree())) {
       collect(blobs, root, root.subtree() == null ? root.name() : "", files);
     }
     opened.put(name, files);
@@ -113,7 +108,7 @@ final class RepositoryBackupStore implements ClusterBackupStore {
   }
 
   PendingBackup begin(ProgressMonitor progress) throws IOException {
-    return new PendingBackup(call(() -> SnapshotWriter.open(repository, progress)));
+    return new PendingBackup(SnapshotWriter.open(repository, progress));
   }
 
   /// Deletes backups and frees their data.
@@ -122,44 +117,18 @@ final class RepositoryBackupStore implements ClusterBackupStore {
     doomed.keySet().retainAll(names);
     var ids = doomed.values().stream().map(ResticSnapshot::id).toList();
     if (!ids.isEmpty()) {
-      call(() -> {
-        repository.forget(ids);
-        if (catalog != null) {
-          catalog.forget(
-              doomed.values().stream()
-                  .collect(Collectors.toMap(one -> one.id().toString(), BackupVersion::of)));
-        }
-        return RepositoryPruner.prune(repository, progress);
-      });
-    }
-  }
-
-  static <T> T call(RepositoryCall<T> call) throws IOException {
-    try {
-      return call.run();
-    } catch (StorageException failure) {
-      var text = failure.getMessage();
-      throw switch (failure) {
-        case StorageException.NotFound _ -> new StorageException.NotFound(text);
-        case StorageException.Refused _ -> new StorageException.InvalidArgument(text);
-        case StorageException.Denied _ -> new StorageException.Denied(text);
-        case StorageException.Busy _ -> new StorageException.Busy(text);
-        case StorageException.OutOfSpace _ -> new StorageException.OutOfSpace(text);
-        case StorageException.Unsupported _ -> new StorageException.Unsupported(text);
-        case StorageException.Damaged _ -> new StorageException.Damaged(text, failure);
-        case StorageException.Cancelled _ -> new InterruptedIOException(text);
-        case StorageException.CommandFailed _,
-            StorageException.Unavailable _,
-            StorageException.TimedOut _,
-            StorageException.StalePlan _,
-            StorageException.PartiallyApplied _ ->
-            new StorageException.Unavailable(text, failure);
-      };
+      repository.forget(ids);
+      if (catalog != null) {
+        catalog.forget(
+            doomed.values().stream()
+                .collect(Collectors.toMap(one -> one.id().toString(), BackupVersion::of)));
+      }
+      RepositoryPruner.prune(repository, progress);
     }
   }
 
   private Map<String, ResticSnapshot> snapshots() throws IOException {
-    var listing = call(repository::snapshots);
+    var listing = repository.snapshots();
     listing
         .unreadable()
         .values()
@@ -190,7 +159,7 @@ final class RepositoryBackupStore implements ClusterBackupStore {
       files.put(path, node);
       return;
     }
-    for (var child : call(() -> blobs.readTree(subtree))) {
+    for (var child : blobs.readTree(subtree)) {
       collect(blobs, child, path.isEmpty() ? child.name() : path + "/" + child.name(), files);
     }
   }
@@ -203,7 +172,7 @@ final class RepositoryBackupStore implements ClusterBackupStore {
       return new ChunkSequenceInputStream() {
         @Override
         byte[] nextChunk() throws IOException {
-          return rest.hasNext() ? call(() -> blobs.readData(rest.next())) : new byte[0];
+          return rest.hasNext() ? blobs.readData(rest.next()) : new byte[0];
         }
       };
     }
@@ -255,10 +224,7 @@ final class RepositoryBackupStore implements ClusterBackupStore {
       header.write(content.writeTo(body));
       body.saveBlob();
       header.saveBlob();
-      call(() -> {
-        writer.awaitIds();
-        return writer;
-      });
+      writer.awaitIds();
       header.ids.addAll(body.ids);
       add(file, header.sizeBytes + body.sizeBytes, header.ids);
     }
@@ -270,7 +236,7 @@ final class RepositoryBackupStore implements ClusterBackupStore {
         return false;
       }
       for (var blob : node.content()) {
-        if (!call(() -> writer.reuse(blob))) {
+        if (!writer.reuse(blob)) {
           return false;
         }
       }
@@ -279,50 +245,38 @@ final class RepositoryBackupStore implements ClusterBackupStore {
     }
 
     void commit(ClusterBackupKind kind, String name, Instant takenAt) throws IOException {
-      call(() -> {
-        writer.awaitIds();
-        var top = new ArrayList<>(files.getOrDefault("", List.of()));
-        for (var directory : files.entrySet()) {
-          if (!directory.getKey().isEmpty()) {
-            top.add(
-                TreeNode.directory(
-                    directory.getKey(), writer.saveTree(directory.getValue(), takenAt)));
-          }
+      writer.awaitIds();
+      var top = new ArrayList<>(files.getOrDefault("", List.of()));
+      for (var directory : files.entrySet()) {
+        if (!directory.getKey().isEmpty()) {
+          top.add(
+              TreeNode.directory(
+                  directory.getKey(), writer.saveTree(directory.getValue(), takenAt)));
         }
-        var root =
-            kind == ClusterBackupKind.METADATA
-                ? top
-                : List.of(TreeNode.directory(name, writer.saveTree(top, takenAt)));
-        long last =
-            writer.snapshots().stream()
-                .mapToLong(RepositoryBackupStore::sequenceOf)
-                .max()
-                .orElse(0);
-        var tags = new ArrayList<>(List.of("lumeo", TAG + "=" + name, SEQUENCE + "=" + (last + 1)));
-        if (catalog != null) {
-          tags.addAll(
-              catalog
-                  .begin(
-                      locationOf(name),
-                      writer.snapshots().stream().map(BackupVersion::of).toList(),
-                      List.of())
-                  .tags());
-        }
-        return writer.commit(
-            writer.saveTree(root, takenAt),
-            takenAt,
-            ResticRepository.localHost(),
-            "/" + name,
-            tags);
-      });
+      }
+      var root =
+          kind == ClusterBackupKind.METADATA
+              ? top
+              : List.of(TreeNode.directory(name, writer.saveTree(top, takenAt)));
+      long last =
+          writer.snapshots().stream().mapToLong(RepositoryBackupStore::sequenceOf).max().orElse(0);
+      var tags = new ArrayList<>(List.of("lumeo", TAG + "=" + name, SEQUENCE + "=" + (last + 1)));
+      if (catalog != null) {
+        tags.addAll(
+            catalog
+                .begin(
+                    locationOf(name),
+                    writer.snapshots().stream().map(BackupVersion::of).toList(),
+                    List.of())
+                .tags());
+      }
+      writer.commit(
+          writer.saveTree(root, takenAt), takenAt, ResticRepository.localHost(), "/" + name, tags);
     }
 
     @Override
     public void close() throws IOException {
-      call(() -> {
-        writer.close();
-        return writer;
-      });
+      writer.close();
     }
 
     private void add(String file, long sizeBytes, List<ResticId> content) {
@@ -363,10 +317,7 @@ final class RepositoryBackupStore implements ClusterBackupStore {
     void saveBlob() throws IOException {
       if (blob.size() > 0) {
         sizeBytes += blob.size();
-        call(() -> {
-          writer.save(blob.toByteArray(), ids::add);
-          return writer;
-        });
+        writer.save(blob.toByteArray(), ids::add);
         blob.reset();
       }
     }

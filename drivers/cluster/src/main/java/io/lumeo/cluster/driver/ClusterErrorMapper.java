@@ -12,7 +12,7 @@ final class ClusterErrorMapper {
   /// @param action the failed action: `take snapshot 'day'`
   static StorageException of(String action, IOException failure) {
     if (!(failure instanceof ClusterException known)) {
-      return StorageException.withContext(action, failure);
+      return StorageException.from(action, failure);
     }
     var text = "could not %s: %s".formatted(action, known.problem().detail());
     var remedies = known.problem().remedies().toArray(Remedy[]::new);

@@ -208,6 +208,8 @@ final class SnapshotFileReader {
       return sink.size() == Long.parseLong(size)
           ? Optional.empty()
           : Optional.of("only %d of its %s bytes could be copied".formatted(sink.size(), size));
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException e) {
       return Optional.of("cannot write %s: %s".formatted(target, e.getMessage()));
     }

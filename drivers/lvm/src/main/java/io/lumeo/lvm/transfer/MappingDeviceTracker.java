@@ -151,6 +151,8 @@ public record MappingDeviceTracker(
         activator.setActive(new InactiveVolume(inactive[0], inactive[1]), false);
       }
       Files.deleteIfExists(mark);
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException e) {
       throw new StorageException.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
     }

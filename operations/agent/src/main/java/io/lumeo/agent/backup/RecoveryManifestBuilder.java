@@ -77,7 +77,7 @@ public record RecoveryManifestBuilder(
           texts,
           machine(inventory, catalog));
     } catch (IOException e) {
-      throw StorageException.withContext("read the configuration for the backup", e);
+      throw StorageException.from("read the configuration for the backup", e);
     }
   }
 

@@ -231,6 +231,8 @@ public final class ChangeService {
     }
     try {
       return change(request).outcome().orElseThrow();
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException e) {
       throw new AssertionError("only a change factory or a confirmation throws this", e);
     }
@@ -327,6 +329,7 @@ public final class ChangeService {
       return change.run();
     }
     var isBegun = false;
+    StorageException failure;
     try (var open = recorders.open()) {
       var recorder = open.recorder();
       var pending = recorder.recordIntent(intent, reason);
@@ -335,11 +338,10 @@ public final class ChangeService {
         var result = change.run();
         pending.end(List.of(recorder.line(intent, AuditResult.DONE, reason)));
         return result;
-      } catch (StorageException failure) {
-        var message = "%s; %s".formatted(reason, failure.getMessage());
-        pending.end(
-            List.of(recorder.line(intent, JobActionResult.of(failure).auditResult(), message)));
-        throw failure;
+      } catch (StorageException e) {
+        failure = e;
+        var message = "%s; %s".formatted(reason, e.getMessage());
+        pending.end(List.of(recorder.line(intent, JobActionResult.of(e).auditResult(), message)));
       }
     } catch (IOException e) {
       throw isBegun
@@ -349,6 +351,7 @@ public final class ChangeService {
               e)
           : notRecorded(e);
     }
+    throw failure;
   }
 
   /// Finishes an interrupted plan. Not for a dry run.
@@ -442,9 +445,10 @@ public final class ChangeService {
     var reason =
         Stream.concat(plan.steps().stream().map(Plan.Step::title), warnings(plan))
             .collect(Collectors.joining(", ", author.reason() + ": ", ""));
+    Execution execution;
     try {
-      return apply(system, intent, plan, reason, new ChangeAuditFields(plan.change(), seen), work)
-          .outcome();
+      execution =
+          apply(system, intent, plan, reason, new ChangeAuditFields(plan.change(), seen), work);
     } catch (OutcomeNotRecordedException e) {
       throw new StorageException.PartiallyApplied(
           ("plan %s finished, but its outcome could not be recorded: %s; the agent will"
@@ -454,6 +458,7 @@ public final class ChangeService {
     } catch (IOException e) {
       throw notRecorded(e);
     }
+    return execution.outcome();
   }
 
   /// Applies a plan between its two audit lines, and announces it.

@@ -95,17 +95,18 @@ public record SnapshotOperations(
       return new SnapshotInspectionReport(List.of(), List.of());
     }
     var pending = recorder.recordIntent(intent, description);
+    SnapshotInspectionReport inspection;
     try {
-      var inspection = host.system().inspect(request, progress);
-      var result = inspection.passed() ? AuditResult.DONE : AuditResult.PARTIAL;
-      var message = "%s: %d copied".formatted(description, inspection.copied().size());
-      pending.end(List.of(recorder.line(intent, result, message)));
-      return inspection;
+      inspection = host.system().inspect(request, progress);
     } catch (StorageException | RuntimeException failure) {
       var message = "%s: %s".formatted(description, failure.getMessage());
       pending.end(List.of(recorder.line(intent, AuditResult.FAILED, message)));
       throw failure;
     }
+    var result = inspection.passed() ? AuditResult.DONE : AuditResult.PARTIAL;
+    var message = "%s: %d copied".formatted(description, inspection.copied().size());
+    pending.end(List.of(recorder.line(intent, result, message)));
+    return inspection;
   }
 
   /// Puts a named hold on a snapshot: no policy deletes it until that is released.

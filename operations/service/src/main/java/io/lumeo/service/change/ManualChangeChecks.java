@@ -39,6 +39,8 @@ public final class ManualChangeChecks {
           samples ->
               new OverProvisioningGuard(configuration, samples)
                   .check(system.inventory(), change, context.now()));
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException e) {
       throw new StorageException.Refused(
           "cannot read the agent's usage samples: " + e.getMessage());

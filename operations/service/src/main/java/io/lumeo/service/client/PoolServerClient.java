@@ -239,9 +239,8 @@ public final class PoolServerClient {
       return exchange.run();
     } catch (InvalidJsonException e) {
       throw invalidResponse(e);
-    } catch (StorageException.Denied e) {
-      throw new StorageException.Denied(
-          String.valueOf(e.getMessage())); // a different server responded
+    } catch (StorageException e) {
+      throw e; // the server's error, or a different server responded
     } catch (ConnectException e) {
       throw unreachable(false, e);
     } catch (SocketTimeoutException e) {

@@ -133,8 +133,6 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       }
       file.ensureWritten().directory().replace(sources);
       return apply(reason);
-    } catch (StorageException notLocked) {
-      throw new StorageException.Busy(String.valueOf(notLocked.getMessage()));
     }
   }
 

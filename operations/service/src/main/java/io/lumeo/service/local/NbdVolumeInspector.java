@@ -51,7 +51,7 @@ public record NbdVolumeInspector(HostCommandRunner host, Path directory, boolean
       var device = plaintext == null ? volume.device() : plaintext.device().toString();
       return deviceInspection(inspection).inspect(device, true, request, progress);
     } catch (IOException e) {
-      throw StorageException.withContext("decrypt the snapshot", e);
+      throw StorageException.from("decrypt the snapshot", e);
     }
   }
 

@@ -97,7 +97,7 @@ public record KeyChangeService(LocalServiceContext context) {
                   change.run();
                   return title;
                 } catch (IOException e) {
-                  throw StorageException.withContext(title, e);
+                  throw StorageException.from(title, e);
                 }
               },
               done -> done);

@@ -169,6 +169,8 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
                       at.problem(at.failure, "the agent's last attempt failed: " + one.detail())));
         }
       }
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException e) {
       context.warn("cannot read the agent's problems: " + e.getMessage());
     }

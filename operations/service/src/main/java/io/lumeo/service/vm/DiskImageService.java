@@ -298,6 +298,8 @@ public record DiskImageService(LocalServiceContext context) {
             "qemu-img %s failed, so nothing was created: %s"
                 .formatted(command.get(1), result.errorLine()));
       }
+    } catch (StorageException e) {
+      throw e;
     } catch (HostCommandException | IOException e) {
       throw new StorageException.CommandFailed(
           "cannot run qemu-img: %s; check that it is installed (Debian: qemu-utils)"

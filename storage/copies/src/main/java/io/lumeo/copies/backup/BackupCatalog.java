@@ -331,7 +331,7 @@ public final class BackupCatalog {
       StateFileWriter.writePrivate(directory.resolve(FILE), Json.write(contents));
       return contents;
     } catch (IOException e) {
-      throw StorageException.withContext("write " + directory.resolve(FILE), e);
+      throw StorageException.from("write " + directory.resolve(FILE), e);
     }
   }
 

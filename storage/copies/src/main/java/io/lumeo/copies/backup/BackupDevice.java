@@ -126,8 +126,8 @@ public final class BackupDevice implements BlockDevice {
         line.slot = slot;
       }
       cache.read(cacheOffset + within, target);
-    } catch (Damaged e) {
-      throw new StorageException.Damaged(e.getMessage(), e);
+    } catch (Damaged | StorageException.OutOfSpace e) {
+      throw e;
     } catch (StorageException e) {
       throw new StorageException.Unavailable(e.getMessage(), e);
     } finally {

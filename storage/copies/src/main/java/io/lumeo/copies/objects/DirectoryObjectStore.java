@@ -306,6 +306,6 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
         && !Files.isWritable(root)) {
       return new Denied("cannot %s %s: its file system is read-only".formatted(verb, file));
     }
-    return StorageException.withContext(verb + " " + file, error);
+    return StorageException.from(verb + " " + file, error);
   }
 }

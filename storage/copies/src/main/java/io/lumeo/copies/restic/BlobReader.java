@@ -216,6 +216,8 @@ public final class BlobReader {
         throw damaged(location);
       }
       return nodes;
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException _) {
       throw damaged(location);
     }

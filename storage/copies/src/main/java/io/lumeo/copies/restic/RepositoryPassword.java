@@ -84,7 +84,7 @@ public final class RepositoryPassword {
     try (var in = Files.newInputStream(file)) {
       return decode(in.readNBytes(MAX_BYTES + 1), "password file " + file);
     } catch (IOException e) {
-      throw StorageException.withContext("read the password file", e);
+      throw StorageException.from("read the password file", e);
     }
   }
 
@@ -108,7 +108,7 @@ public final class RepositoryPassword {
         process.destroyForcibly();
       }
     } catch (IOException e) {
-      throw StorageException.withContext("run the password command", e);
+      throw StorageException.from("run the password command", e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new Cancelled("the password command was interrupted");

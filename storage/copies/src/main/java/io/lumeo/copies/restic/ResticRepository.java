@@ -382,6 +382,8 @@ public final class ResticRepository {
       try (var _ = JobMemory.reserve(parsedBytes(json), structure)) {
         return reader.read(Json.read("it", json));
       }
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException e) {
       throw damaged(name, "is invalid: " + HumanFormat.sanitize(String.valueOf(e.getMessage())));
     }

@@ -107,7 +107,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
         device) {
       flush();
     } catch (IOException e) {
-      throw failure("close", e);
+      throw StorageException.from("close '%s'".formatted(volume), e);
     }
   }
 

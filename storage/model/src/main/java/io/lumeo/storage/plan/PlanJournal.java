@@ -131,8 +131,10 @@ public final class PlanJournal<S> {
   }
 
   private CommandFailed unreadable(IOException e) {
-    return new CommandFailed(
-        "the plan journal in %s cannot be read: %s".formatted(dir, e.getMessage()), e);
+    return e instanceof CommandFailed badEntry
+        ? badEntry
+        : new CommandFailed(
+            "the plan journal in %s cannot be read: %s".formatted(dir, e.getMessage()), e);
   }
 
   private static List<String> names(TrustedDirectory directory) throws IOException {

@@ -184,6 +184,8 @@ public final class PoolLockManager {
         OPEN_FILES.remove(file);
         throw e;
       }
+    } catch (Busy e) {
+      throw e;
     } catch (IOException e) {
       throw new CommandFailed(
           "cannot lock %s using %s: %s; check that the state directory exists and is writable"
