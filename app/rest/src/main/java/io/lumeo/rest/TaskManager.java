@@ -243,8 +243,7 @@ public final class TaskManager implements AutoCloseable {
         end(TaskView.State.DONE, null, result);
       } catch (IOException e) {
         var isCancelled =
-            e instanceof InterruptedIOException
-                || e.getCause() instanceof StorageException.Cancelled;
+            e instanceof InterruptedIOException || e instanceof StorageException.Cancelled;
         end(
             isCancelled ? TaskView.State.CANCELLED : TaskView.State.FAILED,
             ErrorResponse.of(e),

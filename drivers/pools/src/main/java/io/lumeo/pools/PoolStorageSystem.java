@@ -317,7 +317,7 @@ public final class PoolStorageSystem implements StorageSystem {
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageException {
     try {
-      var use = connections.acquire();
+      var use = acquirePool();
       try {
         return use.call(pool -> {
           var found = PoolChangeValidator.requireVolume(readState(pool), volume);
@@ -469,7 +469,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   /// Like [#withPool], but a starting server waits for the end of `work`.
   private <T> T changePool(PoolTask<T> work) throws StorageException {
-    try (var use = connections.acquire()) {
+    try (var use = acquirePool()) {
       return use.change(work);
     } catch (IOException e) {
       throw StorageException.from("reach the pool of " + name, e);
@@ -478,10 +478,18 @@ public final class PoolStorageSystem implements StorageSystem {
 
   /// Opens the pool for the time of `work`.
   private <T> T withPool(PoolTask<T> work) throws StorageException {
-    try (var use = connections.acquire()) {
+    try (var use = acquirePool()) {
       return use.call(work);
     } catch (IOException e) {
       throw StorageException.from("reach the pool of " + name, e);
+    }
+  }
+
+  private SharedPoolConnection.PoolReference acquirePool() throws StorageException {
+    try {
+      return connections.acquire();
+    } catch (IOException e) {
+      throw StorageException.withContext("reach the pool of " + name, e);
     }
   }
 

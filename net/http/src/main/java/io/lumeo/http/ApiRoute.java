@@ -67,9 +67,9 @@ public final class ApiRoute {
   public interface RouteHandler {
     /// Handles a call. It may block, and runs concurrently with others.
     ///
-    /// @throws Exception becomes an [ErrorResponse], with the code of a
+    /// @throws IOException becomes an [ErrorResponse], with the code of a
     ///   [io.lumeo.problem.ProblemDescribingException]
-    ApiResponse handle(RequestContext call) throws Exception;
+    ApiResponse handle(RequestContext call) throws IOException, InterruptedException;
   }
 
   private ApiRoute(String method, String template, String summary, RouteHandler handler) {
@@ -245,18 +245,13 @@ public final class ApiRoute {
 
   /// Runs the handler. A storage failure maps to the same problem on every route and system.
   ///
-  /// @throws IOException if the handler fails; other checked exceptions are wrapped in
-  ///   [HttpProblemException]
+  /// @throws InterruptedIOException if the server is stopping
   public ApiResponse handle(RequestContext call) throws IOException {
     try {
       return handler.handle(call);
-    } catch (IOException | RuntimeException e) {
-      throw e;
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the server is stopping");
-    } catch (Exception failure) {
-      throw HttpProblemException.of(failure);
     }
   }
 

@@ -39,11 +39,4 @@ public sealed class HttpProblemException extends IOException implements ProblemD
     var response = ApiResponse.of(ErrorResponse.of(problem));
     return header.isEmpty() ? response : response.withHeader(header, value);
   }
-
-  /// Wraps a handler's checked exception, which keeps its problem code and becomes the cause.
-  public static HttpProblemException of(Exception failure) {
-    var wrapped = new HttpProblemException(ProblemDescribingException.problemOf(failure), "", "");
-    wrapped.initCause(failure);
-    return wrapped;
-  }
 }

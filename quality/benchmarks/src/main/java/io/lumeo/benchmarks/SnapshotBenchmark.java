@@ -1,7 +1,6 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.BenchmarkResult.Target;
-import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolConnector;
@@ -70,8 +69,6 @@ final class SnapshotBenchmark {
                 .toList());
       }
       return measurement.of(volumes);
-    } catch (StorageException e) {
-      throw new IOException(e.getMessage(), e);
     } finally {
       DirectoryCleaner.delete(directory);
     }

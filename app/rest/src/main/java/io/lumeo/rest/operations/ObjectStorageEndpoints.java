@@ -8,7 +8,6 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
-import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.UserRole;
 import io.lumeo.rest.EndpointGroup;
@@ -20,7 +19,6 @@ import io.lumeo.service.cluster.ObjectStorageService.BucketView;
 import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.server.StorageSystemRegistry;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -154,20 +152,11 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
     var name = file.path().substring(file.path().lastIndexOf('/') + 1);
     var encoded =
         URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
-    return ApiResponse.streaming("application/octet-stream", out -> send(objects, file, out))
+    return ApiResponse.streaming("application/octet-stream", out -> objects.download(file, out))
         .withRecordable(FileView.of(file))
         .withHeader("Content-Security-Policy", "sandbox; default-src 'none'")
         .withHeader("Content-Length", Long.toString(file.sizeBytes()))
         .withHeader("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
-  }
-
-  private static void send(ObjectStorageService objects, FileVersion file, OutputStream out)
-      throws IOException {
-    try {
-      objects.download(file, out);
-    } catch (StorageException failure) {
-      throw HttpProblemException.of(failure);
-    }
   }
 
   private ApiResponse deleteFile(RequestContext call) throws IOException {

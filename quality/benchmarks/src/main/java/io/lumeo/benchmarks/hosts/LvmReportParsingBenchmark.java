@@ -4,7 +4,6 @@ import io.lumeo.benchmarks.BenchmarkProgressLog;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.Medians;
-import io.lumeo.block.StorageException;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.testing.SyntheticLvmHost;
@@ -55,15 +54,11 @@ public final class LvmReportParsingBenchmark {
   private static double digest(LvmStorageSystem system) throws IOException {
     var threads = ManagementFactory.getThreadMXBean();
     var began = threads.getCurrentThreadCpuTime();
-    try {
-      var volumes = system.inventory().volumes().size();
-      var spent = threads.getCurrentThreadCpuTime() - began;
-      if (volumes != VOLUMES) {
-        throw new IOException("of %d volumes %d were seen".formatted(VOLUMES, volumes));
-      }
-      return spent / 1e6;
-    } catch (StorageException e) {
-      throw new IOException(e);
+    var volumes = system.inventory().volumes().size();
+    var spent = threads.getCurrentThreadCpuTime() - began;
+    if (volumes != VOLUMES) {
+      throw new IOException("of %d volumes %d were seen".formatted(VOLUMES, volumes));
     }
+    return spent / 1e6;
   }
 }

@@ -529,6 +529,7 @@ final class S3ObjectStore implements ObjectStore {
           || RETRIED_CODES.contains(code(response));
     }
     return !isUntrusted(error)
+        && !(causes(error).getLast() instanceof StorageException.Refused)
         && causes(error).stream()
             .anyMatch(e -> e instanceof IOException || e instanceof ApiCallAttemptTimeoutException);
   }
