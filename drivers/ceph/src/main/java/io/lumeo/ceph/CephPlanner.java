@@ -2,17 +2,36 @@ package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
-import io.lumeo.block.StorageException.Unsupported;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.TrashPlanner;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Plans one Ceph change. The same listing, change and plan id give the same steps, so a plan is
 /// validated by replanning before it is applied.
 record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
+  private static final DriverCapabilities CAPABILITIES =
+      DriverCapabilities.of(
+              "Ceph",
+              Set.of(
+                  StorageCapability.THIN_SNAPSHOT,
+                  StorageCapability.ATOMIC_SNAPSHOTS,
+                  StorageCapability.CLONE,
+                  StorageCapability.ROLL_BACK,
+                  StorageCapability.TRIM,
+                  StorageCapability.TRASH,
+                  StorageCapability.SHRINK,
+                  StorageCapability.GROW_FILE_SYSTEM,
+                  StorageCapability.EXTEND_DATA))
+          .refusing(
+              StorageCapability.CLASSIC_SNAPSHOT,
+              "Ceph snapshots are thin and need no copy-on-write store; omit the store size");
+
   /// Returns the uuids that a change affects. The first determines its namespace.
   static List<String> subjects(Change change) {
     return switch (change) {
@@ -25,11 +44,8 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     };
   }
 
-  private static Unsupported unsupported(Change change) {
-    return new Unsupported("change '%s' is not supported on Ceph".formatted(change.kind()));
-  }
-
   void plan(Change change) throws StorageException {
+    CAPABILITIES.check(change);
     VolumeOption.checkNone(change);
     builder.checkContent(change);
     var creation = new RbdCreationPlanner(builder, probe);
@@ -58,7 +74,7 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
       case Change.Activate c when c.active() ->
           builder.note("'%s' is already active", builder.requireUsable(c.volume()).name());
       case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
-      default -> throw unsupported(change);
+      default -> throw CAPABILITIES.unsupported(change);
     }
   }
 

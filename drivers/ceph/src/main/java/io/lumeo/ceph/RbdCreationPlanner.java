@@ -62,11 +62,6 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   void createSnapshots(List<Change.CreateSnapshot> changes) throws StorageException {
     var all = new ArrayList<PlannedSnapshot>();
     for (var change : changes) {
-      if (change.store() != null) {
-        throw new Unsupported(
-            "Ceph snapshots are thin and need no copy-on-write store; omit the store size");
-      }
-
       var imageBuilder = builder.forImage(change.volume());
       var image = imageBuilder.requireWritable(change.volume());
       all.add(

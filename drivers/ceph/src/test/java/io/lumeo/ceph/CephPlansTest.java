@@ -120,7 +120,7 @@ class CephPlansTest {
         "is mounted on memory");
     expectRefused(new Change.ExtendPoolData(pool, 1L << 40), Unsupported.class, "no quota");
     expectRefused(new Change.Purge(db), Refused.class, "not in the trash");
-    expectRefused(new Change.Lock(db), Unsupported.class, "'lock'");
+    expectRefused(new Change.Lock(db), Unsupported.class, "does not support lock");
     expectRefused(copyInto(pool, "copy", db), Refused.class, "not a complete copy");
     assertThatThrownBy(() -> ceph.system().open(db, List.of(), true)).isInstanceOf(Refused.class);
     assertThatThrownBy(() -> ceph.system().delta(db, null)).isInstanceOf(Unsupported.class);

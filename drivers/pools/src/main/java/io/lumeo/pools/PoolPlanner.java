@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
@@ -29,6 +30,7 @@ import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
 import io.lumeo.storage.plan.Change.SetPoolOptions;
 import io.lumeo.storage.plan.Change.SetTags;
 import io.lumeo.storage.plan.Change.Trim;
+import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.thin.AutoExtendConfig;
@@ -39,12 +41,63 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Plans one change to a Lumeo pool. Planning is a pure function of the state, change and plan ID,
 /// so a plan is validated by rebuilding it before its first step.
 final class PoolPlanner {
   private static final int METADATA_BLOCK_BYTES = 4096;
+  private static final String NOT_MOUNTED =
+      "the volume is not mounted on this host; mount it, or extend only the volume and grow"
+          + " the file system where it is mounted";
+  private static final String NO_ENCRYPTION =
+      "a Lumeo pool does not encrypt or hold keys; an encrypted volume is unlocked where it is mounted";
+  private static final DriverCapabilities CAPABILITIES =
+      DriverCapabilities.of(
+              "a Lumeo pool",
+              Set.of(
+                  StorageCapability.THIN_SNAPSHOT,
+                  StorageCapability.ATOMIC_SNAPSHOTS,
+                  StorageCapability.CLONE,
+                  StorageCapability.ROLL_BACK,
+                  StorageCapability.TRIM,
+                  StorageCapability.TRASH,
+                  StorageCapability.SHRINK,
+                  StorageCapability.QUOTA,
+                  StorageCapability.IO_LIMITS,
+                  StorageCapability.GRANTS,
+                  StorageCapability.HOLDERS,
+                  StorageCapability.ERROR_LOG,
+                  StorageCapability.POOL_MESSAGES,
+                  StorageCapability.EXTEND_DATA,
+                  StorageCapability.EXTEND_METADATA,
+                  StorageCapability.AUTO_EXTEND))
+          .refusing(
+              StorageCapability.CLASSIC_SNAPSHOT,
+              "a Lumeo pool has only thin snapshots, which need no copy-on-write store; omit the"
+                  + " store size")
+          .refusing(StorageCapability.GROW_FILE_SYSTEM, NOT_MOUNTED)
+          .refusing(StorageCapability.HOST_ENCRYPTION, NO_ENCRYPTION)
+          .refusing(
+              StorageCapability.CREATE_POOL,
+              "a Lumeo pool cannot contain other pools",
+              RemedyAction.CREATE_POOL
+                  .of()
+                  .withInstruction("create a separate pool with '{command}'"))
+          .refusing(
+              StorageCapability.REPAIR_METADATA,
+              "a Lumeo pool cannot be repaired while it is open",
+              RemedyAction.CHECK_POOL
+                  .of()
+                  .withInstruction("stop the process that has the pool open and run '{command}'"))
+          .refusing(
+              StorageCapability.ADD_DEVICES,
+              "a Lumeo pool has exactly one data device and one metadata device; extend"
+                  + " those devices instead")
+          .refusing(
+              StorageCapability.RESTORE_METADATA,
+              "a Lumeo pool has no metadata backups; roll volumes back to their snapshots instead");
 
   private final PoolState state;
   private final PoolSummary pool;
@@ -59,6 +112,7 @@ final class PoolPlanner {
   }
 
   PoolPlanBuilder plan(Change change) throws StorageException {
+    CAPABILITIES.check(change);
     // Setting options is how a pool stops being read-only, and activating changes nothing.
     if (!(change instanceof SetPoolOptions
         || change instanceof Change.ClearErrors
@@ -111,29 +165,7 @@ final class PoolPlanner {
       case Change.SealCopy c -> new PoolReplicationPlanner(state, builder).seal(c.volume(), false);
       case Change.CompleteCopy c ->
           new PoolReplicationPlanner(state, builder).seal(c.volume(), true);
-      case Change.CreateThinPool _ ->
-          throw new Unsupported(
-              "a Lumeo pool cannot contain other pools",
-              RemedyAction.CREATE_POOL
-                  .of()
-                  .withInstruction("create a separate pool with '{command}'"));
-      case Change.GrowFileSystem _ -> throw fileSystemResizeUnsupported();
-      case Change.ExtendSnapshotStore _ -> throw classicSnapshotsUnsupported();
-      case Change.Unlock _, Change.Lock _ -> throw encryptionUnsupported();
-      case Change.RepairPoolMetadata _ ->
-          throw new Unsupported(
-              "a Lumeo pool cannot be repaired while it is open",
-              RemedyAction.CHECK_POOL
-                  .of()
-                  .withInstruction("stop the process that has the pool open and run '{command}'"));
-      case Change.AddDevices _ ->
-          throw new Unsupported(
-              "a Lumeo pool has exactly one data device and one metadata device; extend"
-                  + " those devices instead");
-      case Change.Maintain _ -> throw new Unsupported("a Lumeo pool does not need LVM maintenance");
-      case Change.RestoreGroupMetadata _ ->
-          throw new Unsupported(
-              "a Lumeo pool has no metadata backups; roll volumes back to their snapshots instead");
+      default -> throw CAPABILITIES.unsupported(change);
     };
   }
 
@@ -159,28 +191,11 @@ final class PoolPlanner {
     };
   }
 
-  private static Unsupported classicSnapshotsUnsupported() {
-    return new Unsupported(
-        "a Lumeo pool has only thin snapshots, which need no copy-on-write store; omit the"
-            + " store size");
-  }
-
-  private static Unsupported encryptionUnsupported() {
-    return new Unsupported(
-        "a Lumeo pool does not encrypt or hold keys; an encrypted volume is unlocked where it is mounted");
-  }
-
-  private static Unsupported fileSystemResizeUnsupported() {
-    return new Unsupported(
-        "the volume is not mounted on this host; mount it, or extend only the volume and grow"
-            + " the file system where it is mounted");
-  }
-
   // --- creation
 
   private PoolPlanBuilder createVolume(CreateVolume change) throws StorageException {
     if (change.keyFile() != null) {
-      throw encryptionUnsupported();
+      throw new Unsupported(NO_ENCRYPTION);
     }
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireFreeSpace(pool);
@@ -207,9 +222,6 @@ final class PoolPlanner {
     var snapshots = new ArrayList<PoolAction.Snapshot>();
 
     for (var change : changes) {
-      if (change.store() != null) {
-        throw classicSnapshotsUnsupported();
-      }
       var origin = PoolChangeValidator.requireVolume(state, change.volume());
 
       snapshots.add(snapshot(origin, change.name(), change.tags()));
@@ -282,7 +294,7 @@ final class PoolPlanner {
   private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageException {
     var volume = writable(change.volume());
     if (change.fileSystem() == FileSystemResize.GROW) {
-      throw fileSystemResizeUnsupported();
+      throw new Unsupported(NOT_MOUNTED);
     }
     var title = builder.requireVolume(volume).describeExtension(change, volume.sizeBytes());
     if (title.isEmpty()) {

@@ -4,18 +4,18 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.Refused;
-import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.TrashPlanner;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -47,9 +47,7 @@ final class InMemoryPlanner {
   }
 
   Draft draft(Change change) throws StorageException {
-    if (store.lacking.contains(needed(change))) {
-      throw unsupported(change);
-    }
+    capabilities().check(change);
     builder.checkContent(change);
     var trash = new TrashPlanner<>(builder);
     VolumeOption.checkNone(change);
@@ -60,21 +58,15 @@ final class InMemoryPlanner {
       case Change.BeginCopy c -> beginCopy(c);
       case Change.SealCopy c -> sealCopy(c.volume(), false);
       case Change.CompleteCopy c -> sealCopy(c.volume(), true);
-      case Change.CreateThinPool c -> throw unsupported(c);
       case Change.ExtendVolume c -> extendVolume(c);
       case Change.GrowFileSystem c -> growFileSystem(c);
       case Change.ExtendSnapshotStore c -> extendStore(c);
       case Change.ExtendPoolData c -> extendData(c);
       case Change.ExtendPoolMetadata c -> extendMetadata(c);
-      case Change.RepairPoolMetadata c -> throw unsupported(c);
       case Change.AddDevices c -> addDevices(c);
       case Change.RollBack c -> rollBack(c);
       case Change.Trim c -> trim(c);
-      case Change.SetDiscards c -> throw unsupported(c);
-      case Change.SetErrorIfNoSpace c -> throw unsupported(c);
       case Change.Activate c -> activate(c);
-      case Change.Unlock c -> throw unsupported(c);
-      case Change.Lock c -> throw unsupported(c);
       case Change.Rename c -> builder.rename(c).draft();
       case Change.SetTags c -> builder.setTags(c).draft();
       case Change.SetGrants c -> builder.setGrants(c).draft();
@@ -83,34 +75,14 @@ final class InMemoryPlanner {
       case Change.RestoreFromTrash c -> trash.restore(c).draft();
       case Change.Purge c -> trash.purge(c).draft();
       case Change.Delete c -> trash.delete(c).draft();
-      case Change.CreateSnapshots c -> throw unsupported(c);
-      case Change.ShrinkVolume c -> throw unsupported(c);
       case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
-      case Change.SetQuota c -> throw unsupported(c);
-      case Change.SetPoolOptions c -> throw unsupported(c);
-      case Change.UpdateHolders c -> throw unsupported(c);
-      case Change.ClearErrors c -> throw unsupported(c);
-      case Change.ResolveDamage c -> throw unsupported(c);
-      case Change.SendPoolMessage c -> throw unsupported(c);
       case Change.SetAutoExtend c -> setSelfExtension(c);
-      case Change.Maintain c -> throw unsupported(c);
-      case Change.RestoreGroupMetadata c -> throw unsupported(c);
+      default -> throw capabilities().unsupported(change);
     };
   }
 
-  private static @Nullable StorageCapability needed(Change change) {
-    return switch (change) {
-      case Change.CreateSnapshot c when c.store() != null -> StorageCapability.CLASSIC_SNAPSHOT;
-      case Change.ExtendPoolMetadata _ -> StorageCapability.EXTEND_METADATA;
-      case Change.SetAutoExtend _ -> StorageCapability.AUTO_EXTEND;
-      case Change.RollBack _ -> StorageCapability.ROLL_BACK;
-      case Change.Trim _ -> StorageCapability.TRIM;
-      default -> null;
-    };
-  }
-
-  private Unsupported unsupported(Change change) {
-    return new Unsupported("%s does not support %s".formatted(store.system, change.kind()));
+  private DriverCapabilities capabilities() {
+    return DriverCapabilities.of(store.system, EnumSet.complementOf(EnumSet.copyOf(store.lacking)));
   }
 
   // --- lookups
@@ -149,7 +121,7 @@ final class InMemoryPlanner {
     if (change.keyFile() != null
         || change.quotaBytes() != null
         || change.externalOrigin() != null) {
-      throw unsupported(change);
+      throw capabilities().unsupported(change);
     }
     var pool = pool(change.pool());
     var naming = builder.in(pool.group).newVolume(change.name(), change.tags());

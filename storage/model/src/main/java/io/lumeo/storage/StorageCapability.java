@@ -1,6 +1,9 @@
 package io.lumeo.storage;
 
-/// An operation a pool or volume supports.
+/// An operation that a driver, a pool or a volume supports. A driver declares the capabilities that
+/// [changes][io.lumeo.storage.plan.Change] require in its
+/// [DriverCapabilities][io.lumeo.storage.plan.DriverCapabilities]. An inventory lists, for each
+/// pool and volume, those that callers choose by.
 public enum StorageCapability {
   /// Snapshots that share blocks with their origin and need no size.
   THIN_SNAPSHOT,
@@ -49,5 +52,25 @@ public enum StorageCapability {
 
   /// The pool's host encrypts volumes, with key files that it holds. The volumes of other pools are
   /// encrypted by their clients.
-  HOST_ENCRYPTION
+  HOST_ENCRYPTION,
+  /// Several snapshots can be created atomically.
+  ATOMIC_SNAPSHOTS,
+  /// The system can grow the file system of a volume that is not mounted on this host.
+  GROW_FILE_SYSTEM,
+  /// Access to a volume over NBD can be granted and revoked.
+  GRANTS,
+  /// The system records who has a volume attached.
+  HOLDERS,
+  /// The system records the errors of its disks.
+  ERROR_LOG,
+  /// A pool accepts the messages of the kernel's thin-pool target.
+  POOL_MESSAGES,
+  /// A thin pool can be created inside another pool.
+  CREATE_POOL,
+  /// The system can rebuild a pool's damaged metadata.
+  REPAIR_METADATA,
+  /// A pool's metadata can be restored from a backup.
+  RESTORE_METADATA,
+  /// The system has maintenance tasks.
+  MAINTENANCE
 }

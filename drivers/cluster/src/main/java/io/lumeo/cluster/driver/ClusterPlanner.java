@@ -4,9 +4,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.TrashPlanner;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 
 /// Plans one change to a cluster's volumes. Planning is deterministic for the same volumes, change
@@ -16,11 +19,38 @@ import java.util.TreeSet;
 ///
 /// @param pool the cluster UUID
 record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder builder) {
+  private static final String NOT_MOUNTED =
+      "the volume is not mounted on this host; mount it, or extend only the volume and grow"
+          + " the file system where it is mounted";
+  private static final String NOT_EXTENSIBLE =
+      "a cluster's pool cannot be extended directly; add a disk or a datanode";
+  private static final DriverCapabilities CAPABILITIES =
+      DriverCapabilities.of(
+              "a cluster",
+              Set.of(
+                  StorageCapability.THIN_SNAPSHOT,
+                  StorageCapability.ATOMIC_SNAPSHOTS,
+                  StorageCapability.CLONE,
+                  StorageCapability.ROLL_BACK,
+                  StorageCapability.TRIM,
+                  StorageCapability.TRASH,
+                  StorageCapability.GRANTS,
+                  StorageCapability.HOLDERS,
+                  StorageCapability.IO_LIMITS))
+          .refusing(StorageCapability.GROW_FILE_SYSTEM, NOT_MOUNTED)
+          .refusing(StorageCapability.EXTEND_DATA, NOT_EXTENSIBLE)
+          .refusing(StorageCapability.ADD_DEVICES, NOT_EXTENSIBLE)
+          .refusing(StorageCapability.AUTO_EXTEND, NOT_EXTENSIBLE)
+          .refusing(
+              StorageCapability.CLASSIC_SNAPSHOT,
+              "cluster snapshots are thin and need no copy-on-write store; omit the store size");
+
   ClusterPlanner(String pool, ClusterPlanBuilder builder) {
     this(pool, builder.catalog(), builder);
   }
 
   ClusterPlanBuilder plan(Change change) throws StorageException {
+    CAPABILITIES.check(change);
     builder.checkContent(change);
     builder.checkNotAttached(change);
     var creation = new ClusterVolumeCreationPlanner(pool, volumes, builder);
@@ -49,42 +79,15 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
       case Change.Activate c when c.active() ->
           builder.note("'%s' is already active", volumes.get(c.volume()).name());
       case Change.Activate c -> fenceGateways(c.volume(), creation);
-      case Change.GrowFileSystem _ -> throw fileSystemResizeUnsupported();
-      case Change.ExtendPoolData _, Change.AddDevices _, Change.SetAutoExtend _ ->
-          throw new Unsupported(
-              "a cluster's pool cannot be extended directly; add a disk or a datanode");
-      case Change.ShrinkVolume _,
-          Change.SetQuota _,
-          Change.ExtendSnapshotStore _,
-          Change.Unlock _,
-          Change.Lock _,
-          Change.CreateThinPool _,
-          Change.ExtendPoolMetadata _,
-          Change.RepairPoolMetadata _,
-          Change.RestoreGroupMetadata _,
-          Change.SetDiscards _,
-          Change.SetErrorIfNoSpace _,
-          Change.SetPoolOptions _,
-          Change.SendPoolMessage _,
-          Change.ClearErrors _,
-          Change.ResolveDamage _,
-          Change.Maintain _ ->
-          throw new Unsupported(
-              "change '%s' is not supported on a cluster".formatted(change.kind()));
+      default -> throw CAPABILITIES.unsupported(change);
     };
-  }
-
-  private static Unsupported fileSystemResizeUnsupported() {
-    return new Unsupported(
-        "the volume is not mounted on this host; mount it, or extend only the volume and grow"
-            + " the file system where it is mounted");
   }
 
   private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageException {
     var volume = writable(change.volume());
 
     if (change.fileSystem() == Change.FileSystemResize.GROW) {
-      throw fileSystemResizeUnsupported();
+      throw new Unsupported(NOT_MOUNTED);
     }
     builder.requireVolume(volume);
     var grow = new ClusterVolumeChange.Grow(volume.uuid(), change.sizeBytes());

@@ -52,11 +52,6 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
     var snapshots = new ArrayList<ClusterVolumeChange.SnapshotSpec>();
     var title = "take %d snapshots at one point in time".formatted(changes.size());
     for (var change : changes) {
-      if (change.store() != null) {
-        throw new StorageException.Unsupported(
-            "cluster snapshots are thin and need no copy-on-write store; omit the store size");
-      }
-
       var origin = volumes.get(change.volume());
       var name = change.name();
       var naming = builder.newSnapshot(origin.uuid(), name, change.tags());

@@ -5,8 +5,10 @@ import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
@@ -20,6 +22,48 @@ import java.util.Set;
 /// [LvmVolumePlanner], [EncryptionPlanner], [VolumeGrowthPlanner], [ThinPoolPlanner],
 /// [VolumeGroupPlanner], [LvmMaintenancePlanner], [TrashPlanner].
 public record LvmPlanner(String system, LvmDriverConfig rules) {
+  private static final DriverCapabilities CAPABILITIES =
+      DriverCapabilities.of(
+              "LVM",
+              Set.of(
+                  StorageCapability.THIN_SNAPSHOT,
+                  StorageCapability.CLASSIC_SNAPSHOT,
+                  StorageCapability.CLONE,
+                  StorageCapability.ROLL_BACK,
+                  StorageCapability.TRIM,
+                  StorageCapability.TRASH,
+                  StorageCapability.GROW_FILE_SYSTEM,
+                  StorageCapability.HOST_ENCRYPTION,
+                  StorageCapability.CREATE_POOL,
+                  StorageCapability.EXTEND_DATA,
+                  StorageCapability.EXTEND_METADATA,
+                  StorageCapability.ADD_DEVICES,
+                  StorageCapability.AUTO_EXTEND,
+                  StorageCapability.REPAIR_METADATA,
+                  StorageCapability.RESTORE_METADATA,
+                  StorageCapability.MAINTENANCE))
+          .refusing(
+              StorageCapability.ATOMIC_SNAPSHOTS,
+              "LVM cannot take multiple snapshots atomically; take them one by one")
+          .refusing(
+              StorageCapability.GRANTS,
+              "logical volumes have no grants or I/O limits; use a Lumeo pool or cluster")
+          .refusing(
+              StorageCapability.IO_LIMITS,
+              "logical volumes have no grants or I/O limits; use a Lumeo pool or cluster")
+          .refusing(StorageCapability.QUOTA, noQuotas().getMessage())
+          .refusing(
+              StorageCapability.SHRINK,
+              "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs")
+          .refusing(
+              StorageCapability.HOLDERS,
+              "LVM does not record holders; unmount the volume on its host")
+          .refusing(
+              StorageCapability.ERROR_LOG, "LVM does not record disk errors; see the kernel log")
+          .refusing(
+              StorageCapability.POOL_MESSAGES,
+              "pool messages would bypass LVM; use the volume and snapshot commands");
+
   /// Plans a change.
   ///
   /// @throws StorageException if the change is unsafe or unsupported, its target does not exist, or
@@ -27,6 +71,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
   public ExecutablePlan<LvmPlanStep> plan(
       LvmHostState host, LvmPlanInputs inputs, Change change, PlanId id) throws StorageException {
     var context = context(host, inputs, change.subject(), id);
+    CAPABILITIES.check(change);
     var builder = new LvmPlanBuilder(system, context, change);
     var snapshots = new LvmSnapshotPlanner(context, builder);
     var volumes = new LvmVolumePlanner(context, builder);
@@ -36,9 +81,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
     var pools = new ThinPoolPlanner(context, builder);
     var groups = new VolumeGroupPlanner(context, builder);
     var trash = new TrashPlanner<>(builder);
-    if (!(change instanceof Change.CreateSnapshots)) { // unsupported, and may span groups
-      builder.checkContent(change);
-    }
+    builder.checkContent(change);
     VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshots.create(c);
@@ -77,28 +120,12 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
       case Change.RestoreFromTrash c -> trash.restore(c).build();
       case Change.Purge c -> trash.purge(c).build();
       case Change.Delete c -> trash.delete(c).build();
-      case Change.CreateSnapshots _ ->
-          throw new Unsupported(
-              "LVM cannot take multiple snapshots atomically; take them one by one");
       case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
-      case Change.SetGrants _, Change.SetIoLimits _ ->
-          throw new StorageException.Unsupported(
-              "logical volumes have no grants or I/O limits; use a Lumeo pool or cluster");
-      case Change.SetQuota _ -> throw noQuotas();
-      case Change.ShrinkVolume _ ->
-          throw new Unsupported(
-              "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs");
       case Change.SetPoolOptions _ ->
           throw new Unsupported(
               "LVM pools do not support these options; set discards, the behavior when"
                   + " full and auto-extension individually");
-      case Change.UpdateHolders _ ->
-          throw new Unsupported("LVM does not record holders; unmount the volume on its host");
-      case Change.ClearErrors _, Change.ResolveDamage _ ->
-          throw new Unsupported("LVM does not record disk errors; see the kernel log");
-      case Change.SendPoolMessage _ ->
-          throw new Unsupported(
-              "pool messages would bypass LVM; use the volume and snapshot commands");
+      default -> throw CAPABILITIES.unsupported(change);
     };
   }
 

@@ -1,6 +1,9 @@
 package io.lumeo.agent.change;
 
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.plan.Change;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /// The actor, verb and targets of an action, for the audit log.
@@ -22,6 +25,16 @@ public record AuditIntent(
   public AuditIntent(
       String actor, String source, String verb, String system, List<String> targets) {
     this(actor, source, verb, system, targets, "");
+  }
+
+  /// The intent of a change, under the verb that it carries.
+  ///
+  /// @param seen tells snapshots from volumes; without it, what may be either is a volume
+  static AuditIntent of(
+      ChangeAuthor author, String system, Change change, Optional<Inventory> seen) {
+    var descriptor = change.descriptor();
+    return new AuditIntent(
+        author.actor(), author.source(), descriptor.auditVerb(seen), system, descriptor.targets());
   }
 
   /// The intent of a scheduled run.

@@ -171,7 +171,7 @@ public final class ChangeService {
           factory == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
       var change =
           factory == null ? Objects.requireNonNull(request.change) : factory.of(seen.get());
-      var derived = AuditVerbMapper.intent(request.author, system.name(), change, seen);
+      var derived = AuditIntent.of(request.author, system.name(), change, seen);
       var intent = request.verb == null ? derived : derived.withVerb(request.verb);
       var verdict = admissionCheck.check(system, change);
       if (verdict instanceof AdmissionCheck.Rejected(var reason) && !isDry) {
@@ -390,7 +390,7 @@ public final class ChangeService {
     if (isDry) {
       throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
     }
-    var intent = AuditVerbMapper.intent(author, system.name(), plan.change(), Optional.empty());
+    var intent = AuditIntent.of(author, system.name(), plan.change(), Optional.empty());
     return applyOrThrow(system, author, intent.withVerb(verb), plan, Optional.empty(), work);
   }
 

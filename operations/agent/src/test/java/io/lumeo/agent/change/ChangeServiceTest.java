@@ -188,8 +188,7 @@ class ChangeServiceTest {
   void deletingAndExtendingMayUseTheReserveOfAFullDisk() {
     Predicate<Change> mayUseReserve =
         change ->
-            AuditLog.mayUseReserve(
-                AuditVerbMapper.intent(ANNA, "host", change, Optional.empty()).verb());
+            AuditLog.mayUseReserve(AuditIntent.of(ANNA, "host", change, Optional.empty()).verb());
 
     assertThat(
             List.<Change>of(

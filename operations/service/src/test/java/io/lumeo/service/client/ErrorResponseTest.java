@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ErrorResponse;
-import io.lumeo.http.HttpProblemException;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.util.Map;
@@ -37,7 +36,7 @@ class ErrorResponseTest {
   @ParameterizedTest
   @MethodSource("failures")
   void failuresSurviveARoundTrip(StorageException failure, int status) {
-    var problem = ErrorResponse.of(HttpProblemException.of(failure));
+    var problem = ErrorResponse.of((failure));
 
     assertThat(problem.status()).isEqualTo(status);
     assertThat(problem.code()).isEqualTo(failure.problem().code());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -63,7 +64,7 @@ class LvmOfDebian13IT {
               Change.UpdateHolders.class,
               Change.ResolveDamage.class,
               Change.SendPoolMessage.class));
-      assertThat(made).containsExactlyInAnyOrder(Change.class.getPermittedSubclasses());
+      assertThat(made).containsExactlyInAnyOrderElementsOf(JsonRecordMapper.subtypes(Change.class));
       assertThat(guest.system.unfinishedPlans()).isEmpty();
     }
   }

@@ -5,6 +5,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -28,51 +29,12 @@ public sealed interface Change {
     return JsonRecordMapper.typeName(getClass()).orElseThrow();
   }
 
+  /// How the change is audited, and which capabilities it requires.
+  ChangeDescriptor descriptor();
+
   /// The UUID of the affected volume, pool or volume group; the first, if there are several.
   default String subject() {
-    return switch (this) {
-      case CreateSnapshot c -> c.volume();
-      case CreateClone c -> c.source();
-      case ExtendSnapshotStore c -> c.snapshot();
-      case RollBack c -> c.volume();
-      case CreateVolume c -> c.pool();
-      case BeginCopy c -> c.pool();
-      case SealCopy c -> c.volume();
-      case CompleteCopy c -> c.volume();
-      case Activate c -> c.volume();
-      case Unlock c -> c.volume();
-      case Lock c -> c.volume();
-      case Rename c -> c.volume();
-      case SetTags c -> c.volume();
-      case ExtendVolume c -> c.volume();
-      case GrowFileSystem c -> c.volume();
-      case Trim c -> c.volume();
-      case CreateThinPool c -> c.group();
-      case ExtendPoolData c -> c.pool();
-      case ExtendPoolMetadata c -> c.pool();
-      case RepairPoolMetadata c -> c.pool();
-      case SetDiscards c -> c.pool();
-      case SetErrorIfNoSpace c -> c.pool();
-      case SetAutoExtend c -> c.pool();
-      case AddDevices c -> c.pool();
-      case RestoreGroupMetadata c -> c.group();
-      case Maintain c -> c.target();
-      case Trash c -> c.volume();
-      case RestoreFromTrash c -> c.volume();
-      case Purge c -> c.volume();
-      case Delete c -> c.volume();
-      case CreateSnapshots c -> c.snapshots().getFirst().volume();
-      case SetGrants c -> c.volume();
-      case SetIoLimits c -> c.volume();
-      case SetQuota c -> c.volume();
-      case SetVolumeOptions c -> c.volume();
-      case ShrinkVolume c -> c.volume();
-      case SetPoolOptions c -> c.pool();
-      case SendPoolMessage c -> c.pool();
-      case ClearErrors c -> c.pool();
-      case UpdateHolders c -> c.volume();
-      case ResolveDamage c -> c.volume();
-    };
+    return descriptor().subject();
   }
 
   /// Whether it creates a volume with a quota.
@@ -95,6 +57,9 @@ public sealed interface Change {
     };
   }
 
+  /// A change that can destroy data, and so needs a [DataLossWarning].
+  sealed interface Destructive extends Change {}
+
   /// Creates a snapshot of a volume.
   ///
   /// @param store the size of a classic snapshot's store; null for thin snapshots
@@ -111,6 +76,15 @@ public sealed interface Change {
     public CreateSnapshot withTags(SortedSet<String> tags) {
       return new CreateSnapshot(volume, name, store, active, readOnly, tags);
     }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("snapshot.create", volume).requiring(requiredCapability());
+    }
+
+    private StorageCapability requiredCapability() {
+      return store == null ? StorageCapability.THIN_SNAPSHOT : StorageCapability.CLASSIC_SNAPSHOT;
+    }
   }
 
   /// Creates several snapshots atomically. Most systems require them to be in one pool.
@@ -121,6 +95,18 @@ public sealed interface Change {
         throw new IllegalArgumentException("specify at least one snapshot");
       }
       snapshots = List.copyOf(snapshots);
+    }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      var descriptor =
+          ChangeDescriptor.of("snapshot.create", snapshots.getFirst().volume())
+              .withTargets(snapshots.stream().map(CreateSnapshot::volume).distinct().toList())
+              .requiring(StorageCapability.ATOMIC_SNAPSHOTS);
+      for (var snapshot : snapshots) {
+        descriptor = descriptor.requiring(snapshot.requiredCapability());
+      }
+      return descriptor;
     }
   }
 
@@ -140,7 +126,7 @@ public sealed interface Change {
   /// @param quotaBytes the maximum pool space that it may use; null to inherit the source's quota
   /// @param options as in [CreateVolume]; omitted ones are inherited from the source
   /// @param uuid the UUID of the lost volume that it replaces, or null for a new one; needs
-  ///   [io.lumeo.storage.StorageCapability#RESTORE_UUID]
+  ///   [StorageCapability#RESTORE_UUID]
   /// @param access null for no grants or I/O limits
   record CreateClone(
       String source,
@@ -191,6 +177,12 @@ public sealed interface Change {
     /// Returns a copy with another quota.
     public CreateClone withQuotaBytes(@Nullable Long quotaBytes) {
       return new CreateClone(source, name, active, tags, quotaBytes, options, uuid, access);
+    }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("clone", source)
+          .requiring(StorageCapability.CLONE);
     }
   }
 
@@ -261,6 +253,11 @@ public sealed interface Change {
     public CreateVolume(String pool, String name, long sizeBytes, SortedSet<String> tags) {
       this(pool, name, sizeBytes, tags, null);
     }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("volume.create", pool);
+    }
   }
 
   /// Creates the target volume for a snapshot from another system. It is written through
@@ -283,13 +280,28 @@ public sealed interface Change {
       String origin,
       Instant createdAt,
       SortedSet<String> tags)
-      implements Change {}
+      implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("copy.begin", pool).withTargets(List.of(snapshot));
+    }
+  }
 
   /// Makes an incomplete copy read-only, so that it cannot change while it is verified.
-  record SealCopy(String volume) implements Change {}
+  record SealCopy(String volume) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("copy.seal", volume);
+    }
+  }
 
   /// Marks a copy as complete. Seals it first, if [SealCopy] has not.
-  record CompleteCopy(String volume) implements Change {}
+  record CompleteCopy(String volume) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("copy.complete", volume);
+    }
+  }
 
   /// Creates a thin pool in a volume group.
   ///
@@ -306,14 +318,24 @@ public sealed interface Change {
       List<String> metadataDevices,
       @Nullable String profile,
       SortedSet<String> tags)
-      implements Change {}
+      implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.create", group).requiring(StorageCapability.CREATE_POOL);
+    }
+  }
 
   /// Extends a volume.
   ///
   /// @param sizeBytes the new size
   /// @param fileSystem whether to grow its file system too
   record ExtendVolume(String volume, long sizeBytes, FileSystemResize fileSystem)
-      implements Change {}
+      implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("volume.extend", volume);
+    }
+  }
 
   enum FileSystemResize {
     /// Grow the file system too; refused when it is of a type that cannot be grown safely.
@@ -325,42 +347,101 @@ public sealed interface Change {
   }
 
   /// Shrinks a volume. Data beyond its new end is lost.
-  record ShrinkVolume(String volume, long sizeBytes) implements Change {}
+  record ShrinkVolume(String volume, long sizeBytes) implements Destructive {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("volume.shrink", volume).requiring(StorageCapability.SHRINK);
+    }
+  }
 
   /// Limits the pool space that a volume may use.
   ///
   /// @param quotaBytes 0 for no limit
-  record SetQuota(String volume, long quotaBytes) implements Change {}
+  record SetQuota(String volume, long quotaBytes) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("set", volume).requiring(StorageCapability.QUOTA);
+    }
+  }
 
   /// Changes who may open a volume over NBD. A grant that is both added and removed is kept.
   record SetGrants(String volume, List<VolumeGrant> add, List<VolumeGrant> remove)
-      implements Change {}
+      implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of(add.isEmpty() ? "volume.revoke" : "volume.grant", volume)
+          .requiring(StorageCapability.GRANTS);
+    }
+  }
 
   /// Replaces the I/O limits of a volume.
-  record SetIoLimits(String volume, IoLimits limits) implements Change {}
+  record SetIoLimits(String volume, IoLimits limits) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("set", volume)
+          .requiring(StorageCapability.IO_LIMITS);
+    }
+  }
 
   /// Changes options of an existing volume, such as its replica count.
   ///
   /// @param options as in [CreateVolume]; the system rejects those that are fixed at creation
-  record SetVolumeOptions(String volume, SortedMap<String, String> options) implements Change {}
+  record SetVolumeOptions(String volume, SortedMap<String, String> options) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("set", volume);
+    }
+  }
 
   /// Grows a file system to fill its volume: the second half of an interrupted extension.
-  record GrowFileSystem(String volume) implements Change {}
+  record GrowFileSystem(String volume) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("volume.extend", volume)
+          .requiring(StorageCapability.GROW_FILE_SYSTEM);
+    }
+  }
 
   /// Extends the store of a classic snapshot.
-  record ExtendSnapshotStore(String snapshot, long sizeBytes) implements Change {}
+  record ExtendSnapshotStore(String snapshot, long sizeBytes) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("snapshot.extend", snapshot)
+          .requiring(StorageCapability.CLASSIC_SNAPSHOT);
+    }
+  }
 
-  record ExtendPoolData(String pool, long sizeBytes) implements Change {}
+  record ExtendPoolData(String pool, long sizeBytes) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.extend", pool).requiring(StorageCapability.EXTEND_DATA);
+    }
+  }
 
-  record ExtendPoolMetadata(String pool, long sizeBytes) implements Change {}
+  record ExtendPoolMetadata(String pool, long sizeBytes) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.extend", pool).requiring(StorageCapability.EXTEND_METADATA);
+    }
+  }
 
   /// Rebuilds a thin pool's damaged metadata and keeps the old metadata. A second repair is
   /// rejected: any remaining damage needs manual recovery.
-  record RepairPoolMetadata(String pool) implements Change {}
+  record RepairPoolMetadata(String pool) implements Destructive {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.repair", pool).requiring(StorageCapability.REPAIR_METADATA);
+    }
+  }
 
   /// Resets a pool's [error counts][Pool#ioErrors], and forgets where the disk has failed. Data
   /// that is known to be lost or wrong stays damaged.
-  record ClearErrors(String pool) implements Change {}
+  record ClearErrors(String pool) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.clear-errors", pool).requiring(StorageCapability.ERROR_LOG);
+    }
+  }
 
   /// Changes the holders of a volume on an administrator's authority.
   ///
@@ -372,6 +453,21 @@ public sealed interface Change {
     /// A change that is not a request.
     public UpdateHolders(String volume, HolderAction action, List<String> targets) {
       this(volume, action, targets, null);
+    }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      var verb =
+          switch (action) {
+            case DETACH -> "volume.detach";
+            case UNBLOCK -> "volume.unblock";
+            case FREEZE -> "volume.freeze";
+            case THAW -> "volume.thaw";
+            case RECONNECT -> "volume.reconnect";
+            case RESUME -> "volume.resume";
+            case PUBLISH -> "volume.attach";
+          };
+      return ChangeDescriptor.of(verb, volume).requiring(StorageCapability.HOLDERS);
     }
   }
 
@@ -398,9 +494,19 @@ public sealed interface Change {
   ///
   /// @param includesUnreadable false to resolve only what a metadata repair has lost
   record ResolveDamage(String volume, List<VolumeRange> ranges, boolean includesUnreadable)
-      implements Change {}
+      implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.scrub", volume).requiring(StorageCapability.ERROR_LOG);
+    }
+  }
 
-  record AddDevices(String pool, List<String> devices) implements Change {}
+  record AddDevices(String pool, List<String> devices) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.add-devices", pool).requiring(StorageCapability.ADD_DEVICES);
+    }
+  }
 
   /// Rolls `volume` back to `snapshot`.
   ///
@@ -408,20 +514,42 @@ public sealed interface Change {
   /// @param safetySnapshot the name of a snapshot of the present content to take first, or null
   record RollBack(
       String volume, String snapshot, boolean keepSnapshot, @Nullable String safetySnapshot)
-      implements Change {}
+      implements Destructive {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("volume.rollback", volume)
+          .withTargets(List.of(volume, snapshot))
+          .requiring(StorageCapability.ROLL_BACK);
+    }
+  }
 
   /// Returns the free space of a volume's file system to its pool.
-  record Trim(String volume) implements Change {}
+  record Trim(String volume) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("volume.trim", volume).requiring(StorageCapability.TRIM);
+    }
+  }
 
   /// Sets a pool's discard mode.
   ///
   /// @param mode `ignore`, `nopassdown` or `passdown`
-  record SetDiscards(String pool, String mode) implements Change {}
+  record SetDiscards(String pool, String mode) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.set", pool);
+    }
+  }
 
   /// Sets how a full pool handles a write that needs space.
   ///
   /// @param enabled whether the write fails immediately instead of waiting for an extension
-  record SetErrorIfNoSpace(String pool, boolean enabled) implements Change {}
+  record SetErrorIfNoSpace(String pool, boolean enabled) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.set", pool);
+    }
+  }
 
   /// Sets several options of a pool. Null leaves an option unchanged.
   ///
@@ -471,10 +599,15 @@ public sealed interface Change {
           || commitPeriodSeconds != null
           || reserveSpace != null;
     }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.set", pool);
+    }
   }
 
   /// Sends a pool one of the messages of the kernel's thin-pool target: `create_thin 7`.
-  record SendPoolMessage(String pool, String message) implements Change {
+  record SendPoolMessage(String pool, String message) implements Destructive {
     /// Whether it deletes the thin device with this number.
     public boolean deletes(long device) {
       var arguments = message.strip().split("\\s+", -1);
@@ -486,34 +619,81 @@ public sealed interface Change {
         return false; // the pool rejects the message with its own error
       }
     }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.message", pool).requiring(StorageCapability.POOL_MESSAGES);
+    }
   }
 
-  record Activate(String volume, boolean active) implements Change {}
+  record Activate(String volume, boolean active) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot(active ? "activate" : "deactivate", volume);
+    }
+  }
 
   /// Unlocks an encrypted volume.
   ///
   /// @param keyFile the key file on the host, which is remembered; null for the remembered one
-  record Unlock(String volume, @Nullable String keyFile) implements Change {}
-
-  /// Locks an encrypted volume.
-  record Lock(String volume) implements Change {}
-
-  record Rename(String volume, String newName) implements Change {}
-
-  record SetTags(String volume, SortedSet<String> add, SortedSet<String> remove)
-      implements Change {}
-
-  /// Moves a volume to the trash, from where it can be restored. It may be purged after
-  /// `timeToLive`. Needs [io.lumeo.storage.StorageCapability#TRASH].
-  record Trash(String volume, Duration timeToLive) implements Change {
-    /// The default retention of manually deleted volumes.
-    public static final Duration DEFAULT_RETENTION = Duration.ofDays(7);
+  record Unlock(String volume, @Nullable String keyFile) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("unlock", volume)
+          .requiring(StorageCapability.HOST_ENCRYPTION);
+    }
   }
 
-  record RestoreFromTrash(String volume) implements Change {}
+  /// Locks an encrypted volume.
+  record Lock(String volume) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("lock", volume)
+          .requiring(StorageCapability.HOST_ENCRYPTION);
+    }
+  }
+
+  record Rename(String volume, String newName) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("rename", volume);
+    }
+  }
+
+  record SetTags(String volume, SortedSet<String> add, SortedSet<String> remove) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("tag", volume);
+    }
+  }
+
+  /// Moves a volume to the trash, from where it can be restored. It may be purged after
+  /// `timeToLive`.
+  record Trash(String volume, Duration timeToLive) implements Destructive {
+    /// The default retention of manually deleted volumes.
+    public static final Duration DEFAULT_RETENTION = Duration.ofDays(7);
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("delete", volume)
+          .requiring(StorageCapability.TRASH);
+    }
+  }
+
+  record RestoreFromTrash(String volume) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("trash.restore", volume).requiring(StorageCapability.TRASH);
+    }
+  }
 
   /// Permanently deletes an expired volume from the trash.
-  record Purge(String volume) implements Change {}
+  record Purge(String volume) implements Destructive {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("trash.purge", volume).requiring(StorageCapability.TRASH);
+    }
+  }
 
   /// Deletes a volume immediately and permanently, whether or not it is in the trash. It has the
   /// same safety checks as [Trash]. Policies use it only to free space, and for snapshots of an
@@ -521,7 +701,7 @@ public sealed interface Change {
   ///
   /// @param onlyFromTrash whether to reject it if the volume has been restored: a remedy may be
   ///   minutes old when it is applied
-  record Delete(String volume, boolean onlyFromTrash) implements Change {
+  record Delete(String volume, boolean onlyFromTrash) implements Destructive {
     public Delete(String volume) {
       this(volume, false);
     }
@@ -535,20 +715,41 @@ public sealed interface Change {
             "%s is no longer in the trash, so it is not removed".formatted(name));
       }
     }
+
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.ofVolumeOrSnapshot("purge", volume);
+    }
   }
 
   /// Sets a pool's autoextend rule; null turns it off.
-  record SetAutoExtend(String pool, Pool.@Nullable AutoExtendRule rule) implements Change {}
+  record SetAutoExtend(String pool, Pool.@Nullable AutoExtendRule rule) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.set", pool).requiring(StorageCapability.AUTO_EXTEND);
+    }
+  }
 
   /// Restores a volume group's metadata from a backup.
   ///
   /// @param backup the name of the backup in Lumeo's backup directory
-  record RestoreGroupMetadata(String group, String backup) implements Change {}
+  record RestoreGroupMetadata(String group, String backup) implements Destructive {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.restore", group)
+          .requiring(StorageCapability.RESTORE_METADATA);
+    }
+  }
 
   /// Runs an LVM maintenance task, which touches no data.
   ///
   /// @param target the UUID of the task's target
-  record Maintain(String target, MaintenanceTask task) implements Change {}
+  record Maintain(String target, MaintenanceTask task) implements Change {
+    @Override
+    public ChangeDescriptor descriptor() {
+      return ChangeDescriptor.of("pool.maintain", target).requiring(StorageCapability.MAINTENANCE);
+    }
+  }
 
   enum MaintenanceTask {
     /// Refreshes LVM's own backup of a volume group's metadata.

@@ -14,8 +14,11 @@ public final class DataLossWarning {
   ///
   /// @param inventory the inventory of the affected system
   public static Optional<String> of(Change change, Inventory inventory) {
+    if (!(change instanceof Change.Destructive destructive)) {
+      return Optional.empty();
+    }
     return Optional.ofNullable(
-        switch (change) {
+        switch (destructive) {
           case Change.Trash(var volume, _) ->
               "%s will be moved to the trash and become unavailable"
                   .formatted(volume(inventory, volume));
@@ -46,40 +49,6 @@ public final class DataLossWarning {
           case Change.RestoreGroupMetadata(var group, var backup) ->
               "the metadata of %s will be replaced by backup %s"
                   .formatted(pool(inventory, group), backup);
-          case Change.CreateSnapshot _,
-              Change.CreateSnapshots _,
-              Change.SetQuota _,
-              Change.SetGrants _,
-              Change.SetIoLimits _,
-              Change.ClearErrors _,
-              Change.UpdateHolders _,
-              Change.ResolveDamage _,
-              Change.SetVolumeOptions _,
-              Change.SetPoolOptions _,
-              Change.CreateClone _,
-              Change.CreateVolume _,
-              Change.BeginCopy _,
-              Change.SealCopy _,
-              Change.CompleteCopy _,
-              Change.CreateThinPool _,
-              Change.ExtendVolume _,
-              Change.GrowFileSystem _,
-              Change.ExtendSnapshotStore _,
-              Change.ExtendPoolData _,
-              Change.ExtendPoolMetadata _,
-              Change.Maintain _,
-              Change.AddDevices _,
-              Change.Trim _,
-              Change.SetDiscards _,
-              Change.SetErrorIfNoSpace _,
-              Change.Activate _,
-              Change.Unlock _,
-              Change.Lock _,
-              Change.Rename _,
-              Change.SetTags _,
-              Change.RestoreFromTrash _,
-              Change.SetAutoExtend _ ->
-              null;
         });
   }
 
