@@ -197,21 +197,24 @@ class RestServerTest extends RestServerTestBase {
     assertThat(seen.system()).isEqualTo("far");
     assertThat(seen.volumes()).extracting(Volume::name).containsExactly("c", "s", "safety", "v");
     assertThat(seen.volume("pool/s").orElseThrow().tags()).contains("nightly", VolumeTags.MANAGED);
-    assertThat(remote.usage()).hasSize(5);
+    assertThat(remote.monitoring().usage()).hasSize(5);
     assertThat(
-            remote.exclusiveBytes(
-                Set.of(uuid("c"), "gone"), io.lumeo.common.ProgressMonitor.none()))
+            remote
+                .space()
+                .exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.common.ProgressMonitor.none()))
         .isEqualTo(Map.of(uuid("c"), 0L));
     assertThat(
-            remote.freedBytes(
-                Map.of("both", Set.of(uuid("s"), uuid("safety")), "missing", Set.of("gone")),
-                io.lumeo.common.ProgressMonitor.none()))
+            remote
+                .space()
+                .freedBytes(
+                    Map.of("both", Set.of(uuid("s"), uuid("safety")), "missing", Set.of("gone")),
+                    io.lumeo.common.ProgressMonitor.none()))
         .isEqualTo(Map.of("both", 0L));
-    assertThat(remote.snapshotSpace(local.pool().uuid())).hasSize(2);
-    assertThat(remote.delta(uuid("s"), null).written())
+    assertThat(remote.space().snapshotSpace(local.pool().uuid())).hasSize(2);
+    assertThat(remote.data().delta(uuid("s"), null).written())
         .containsExactly(new VolumeRange(0, 64 << 10));
-    assertThat(remote.delta(uuid("safety"), uuid("s")).isEmpty()).isTrue();
-    assertThat(remote.details(local.pool().uuid()).get("transactionId"))
+    assertThat(remote.data().delta(uuid("safety"), uuid("s")).isEmpty()).isTrue();
+    assertThat(remote.monitoring().details(local.pool().uuid()).get("transactionId"))
         .hasToString("18446744073709551615");
     assertThat(client().status()).isEqualTo(local.status());
     assertThat(client().exports()).extracting(NbdExportView::connectionCount).containsExactly(3);
@@ -301,12 +304,15 @@ class RestServerTest extends RestServerTestBase {
     var complete = new Change.CompleteCopy(uuid("copy"));
     assertThatThrownBy(() -> apply(complete)).isInstanceOf(StorageException.class);
 
-    var unfinished = remote.unfinishedPlans();
+    var unfinished = remote.recovery().unfinishedPlans();
     assertThat(unfinished).extracting(half -> half.plan().change()).containsExactly(complete);
     assertThat(
-            remote.resume(unfinished.getFirst(), io.lumeo.common.ProgressMonitor.none()).result())
+            remote
+                .recovery()
+                .resume(unfinished.getFirst(), io.lumeo.common.ProgressMonitor.none())
+                .result())
         .isEqualTo(PlanOutcome.Result.DONE);
-    assertThat(remote.unfinishedPlans()).isEmpty();
+    assertThat(remote.recovery().unfinishedPlans()).isEmpty();
     assertThat(VolumeTags.isIncompleteCopy(local.volumes().get("copy").tags())).isFalse();
   }
 

@@ -277,10 +277,11 @@ class ClusterVolumesTest {
     assertThat(
             cluster
                 .system()
+                .space()
                 .freedBytes(
                     Map.of("one", alone, "several", Set.of("a", "b")), ProgressMonitor.none()))
         .containsOnlyKeys("one");
-    var explanation = cluster.system().explain(cluster.volume("monday").uuid());
+    var explanation = cluster.system().space().explain(cluster.volume("monday").uuid());
     var clone =
         explanation.effects().stream()
             .filter(effect -> effect.action() == SpaceUsageExplanation.Action.THICK_CLONE)
@@ -323,7 +324,7 @@ class ClusterVolumesTest {
     var monday = cluster.volume("monday").uuid();
     cluster.lumeo("snapshot delete db@monday");
 
-    assertThat(cluster.system().delta(cluster.volume("tuesday").uuid(), monday))
+    assertThat(cluster.system().data().delta(cluster.volume("tuesday").uuid(), monday))
         .isEqualTo(
             new SnapshotDelta(
                 List.of(new VolumeRange(5 * EXTENT, BLOCK)),
@@ -370,7 +371,7 @@ class ClusterVolumesTest {
         new SnapshotInspectionRequest(
             cluster.volume("monday").uuid(), true, List.of(), Map.of(), List.of(), null);
 
-    assertThat(system.inspect(request, ProgressMonitor.none()).passed()).isTrue();
+    assertThat(system.data().inspect(request, ProgressMonitor.none()).passed()).isTrue();
 
     assertThat(cluster.read("monday", 0)).isEqualTo(1);
     assertThat(system.inventory().volumes())

@@ -51,8 +51,8 @@ class PoolHandoverTest extends LumeoServerTestBase {
   @Test
   void aStalledCommandYieldsAndContinuesThroughTheServer() throws Exception {
     try (var _ = command.keepOpen();
-        var ofVolume = command.open(volume, ALL, false)) {
-      var ofSnapshot = command.open(snapshot, ALL, false);
+        var ofVolume = command.data().open(volume, ALL, false)) {
+      var ofSnapshot = command.data().open(snapshot, ALL, false);
       try (var _ = start();
           ofSnapshot) {
         assertThat(ofSnapshot.read(0, BYTES)).isEqualTo(ByteBuffer.wrap(data));
@@ -67,12 +67,12 @@ class PoolHandoverTest extends LumeoServerTestBase {
 
   @Test
   void aScrubNeverMistakesTheHandoverForDamage() throws Exception {
-    var expected = command.checksums(snapshot, ALL, 4096);
+    var expected = command.scrub().checksums(snapshot, ALL, 4096);
     var server = new FutureTask<>(this::start);
     try (var _ = command.keepOpen()) {
       Thread.ofPlatform().start(server);
       while (!server.isDone()) {
-        assertThat(command.checksums(snapshot, ALL, 4096)).isEqualTo(expected);
+        assertThat(command.scrub().checksums(snapshot, ALL, 4096)).isEqualTo(expected);
       }
     } finally {
       server.get().close();

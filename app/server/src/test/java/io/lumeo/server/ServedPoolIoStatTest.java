@@ -66,10 +66,11 @@ class ServedPoolIoStatTest {
   void theChecksumsOfACommandCountAsOneScrub() throws Exception {
     var uuid = server.pool().uuid(server.pool().get("vol0"));
     for (int i = 0; i < 2; i++) {
-      assertThat(command.checksums(uuid, List.of(new VolumeRange(0, BYTES)), 4096)).hasSize(16);
+      assertThat(command.scrub().checksums(uuid, List.of(new VolumeRange(0, BYTES)), 4096))
+          .hasSize(16);
     }
 
-    assertThat(command.ioCounters(command.lastInventory()).sources())
+    assertThat(command.monitoring().ioCounters(command.lastInventory()).sources())
         .filteredOn(source -> source.kind() == IoSource.Kind.JOB)
         .extracting(IoSource::name, IoSource::detail, source -> source.counters().reads().bytes())
         .containsExactly(tuple("scrub", "pool (command)", 2L * BYTES));

@@ -6,10 +6,14 @@ import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.SpaceAccounting;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -52,7 +56,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The RBD images of one Ceph cluster as a [StorageSystem]. Thread-safe.
-final class CephStorageSystem implements StorageSystem {
+final class CephStorageSystem
+    implements StorageSystem, SystemMonitoring, SpaceAccounting, VolumeDataAccess, PlanRecovery {
   /// The polling limit of [#usage] and [#basicInventory]. Starting `ceph` costs a third of a second
   /// of CPU time, and the manager's statistics are seconds old anyway.
   private static final Duration STATS_TTL = Duration.ofSeconds(30);
@@ -112,6 +117,26 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   // --- inventory
+
+  @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public SpaceAccounting space() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public PlanRecovery recovery() {
+    return this;
+  }
 
   @Override
   public Inventory inventory() throws StorageException {

@@ -191,14 +191,15 @@ abstract class CephDriverContract {
     var second = ceph.snapshot(image, "costly-2");
     ceph.write("rbd/costly", 4 * MIB, 4096, 3);
 
-    assertThat(ceph.system().snapshotSpace(pool))
+    assertThat(ceph.system().space().snapshotSpace(pool))
         .contains(
             new ReclaimableSnapshotSpace(first, 4 * MIB, 4 * MIB),
             new ReclaimableSnapshotSpace(second, 0, 4 * MIB));
-    assertThat(ceph.system().exclusiveBytes(Set.of(image, first), ProgressMonitor.none()))
+    assertThat(ceph.system().space().exclusiveBytes(Set.of(image, first), ProgressMonitor.none()))
         .isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
     assertThat(
             ceph.system()
+                .space()
                 .freedBytes(
                     Map.of("both", Set.of(first, second), "missing", Set.of("gone")),
                     ProgressMonitor.none()))
@@ -238,7 +239,8 @@ abstract class CephDriverContract {
 
     assertThat(second.transferredBytes()).isEqualTo(8192);
     var holder =
-        String.valueOf(ceph.system().details(first.volume()).get("rbd")).replaceAll(".*/|@.*", "");
+        String.valueOf(ceph.system().monitoring().details(first.volume()).get("rbd"))
+            .replaceAll(".*/|@.*", "");
     assertThat(ceph.paths(TENANT)).contains(holder + "@copy-1", holder + "@copy-2");
     assertThat(ceph.system().basicInventory().volumes())
         .extracting(Volume::name)
@@ -282,7 +284,7 @@ abstract class CephDriverContract {
     expectCopied(late, tenant, "late");
     // Its base is newer than itself, which Ceph cannot compare with.
     assertThat(expectCopied(early, tenant, "early").base()).contains("child-2");
-    assertThat(ceph.system().delta(late, early).bytes()).isLessThanOrEqualTo(4 * MIB);
+    assertThat(ceph.system().data().delta(late, early).bytes()).isLessThanOrEqualTo(4 * MIB);
   }
 
   @Test
@@ -294,10 +296,11 @@ abstract class CephDriverContract {
     ceph.write("rbd/around", 5 * MIB, 65536, 0);
     var late = ceph.snapshot(image, "around-2");
     var expected = ceph.contentOf(late);
-    ceph.system().delta(late, early);
+    ceph.system().data().delta(late, early);
 
     for (int offset : List.of((int) MIB - 4096, 5 * (int) MIB - 4096)) {
-      try (var open = ceph.system().open(late, List.of(new VolumeRange(offset, MIB)), false)) {
+      try (var open =
+          ceph.system().data().open(late, List.of(new VolumeRange(offset, MIB)), false)) {
         assertThat(open.read(0, (int) MIB)).isEqualTo(expected.slice(offset, (int) MIB));
       }
     }

@@ -122,8 +122,9 @@ class CephPlansTest {
     expectRefused(new Change.Purge(db), Refused.class, "not in the trash");
     expectRefused(new Change.Lock(db), Unsupported.class, "does not support lock");
     expectRefused(copyInto(pool, "copy", db), Refused.class, "not a complete copy");
-    assertThatThrownBy(() -> ceph.system().open(db, List.of(), true)).isInstanceOf(Refused.class);
-    assertThatThrownBy(() -> ceph.system().delta(db, null)).isInstanceOf(Unsupported.class);
+    assertThatThrownBy(() -> ceph.system().data().open(db, List.of(), true))
+        .isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> ceph.system().data().delta(db, null)).isInstanceOf(Unsupported.class);
   }
 
   @Test
@@ -208,7 +209,7 @@ class CephPlansTest {
     host.rbd.quotaBytes = MIB;
     host.rbd.flags.add("full_quota");
     now = now.plus(DAY);
-    assertThat(ceph.system().usage())
+    assertThat(ceph.system().monitoring().usage())
         .extracting(it -> it.health().state())
         .containsExactly(HealthStatus.State.OUT_OF_SPACE);
     host.before =
@@ -218,10 +219,10 @@ class CephPlansTest {
     ceph.apply(new Change.Delete(monday));
     ceph.apply(new Change.ExtendPoolData(pool, 2 * MIB));
 
-    assertThat(ceph.system().usage())
+    assertThat(ceph.system().monitoring().usage())
         .extracting(UsageSample::data)
         .containsExactly(new SpaceUsage(2 * MIB, MIB));
-    assertThat(ceph.system().details(pool))
+    assertThat(ceph.system().monitoring().details(pool))
         .containsEntry("quotaBytes", 2 * MIB)
         .containsEntry("nearFullPercent", 85L);
   }
@@ -414,12 +415,15 @@ class CephPlansTest {
         return;
       }
       var outcome =
-          ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
+          ceph.system()
+              .recovery()
+              .resume(
+                  ceph.system().recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
       assertThat(seen())
           .as("cut at %d", command)
           .isEqualTo(outcome.result() == PlanOutcome.Result.DONE ? after : before);
-      assertThat(ceph.system().unfinishedPlans()).isEmpty();
+      assertThat(ceph.system().recovery().unfinishedPlans()).isEmpty();
     }
   }
 
@@ -427,15 +431,15 @@ class CephPlansTest {
   void resumedRollbackKeepsLaterWrites() throws StorageException {
     assertThat(isInterrupted(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.write("rbd/db", 0, 4096, 9);
-    var cut = ceph.system().unfinishedPlans().getFirst();
-    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none()))
+    var cut = ceph.system().recovery().unfinishedPlans().getFirst();
+    assertThatThrownBy(() -> ceph.system().recovery().undo(cut, ProgressMonitor.none()))
         .isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
-    assertThatThrownBy(() -> ceph.system().resume(cut, ProgressMonitor.none()))
+    assertThatThrownBy(() -> ceph.system().recovery().resume(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
     host.image("rbd/db").watched = false;
 
-    ceph.system().resume(cut, ProgressMonitor.none());
+    ceph.system().recovery().resume(cut, ProgressMonitor.none());
 
     assertThat(ceph.content("rbd/db").get(0)).isEqualTo((byte) 1);
     assertThat(ceph.content("rbd/" + ceph.paths("rbd").getLast()).get(0)).isEqualTo((byte) 9);
@@ -444,15 +448,17 @@ class CephPlansTest {
   @Test
   void aStartedShrinkIsFinished() throws StorageException {
     assertThat(isInterrupted(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
-    var cut = ceph.system().unfinishedPlans().getFirst();
-    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none()))
+    var cut = ceph.system().recovery().unfinishedPlans().getFirst();
+    assertThatThrownBy(() -> ceph.system().recovery().undo(cut, ProgressMonitor.none()))
         .isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
-    assertThatThrownBy(() -> ceph.system().resume(cut, ProgressMonitor.none()))
+    assertThatThrownBy(() -> ceph.system().recovery().resume(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
     host.image("rbd/db").watched = false;
 
-    ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
+    ceph.system()
+        .recovery()
+        .resume(ceph.system().recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(db).sizeBytes()).isEqualTo(MIB);
   }
@@ -466,7 +472,9 @@ class CephPlansTest {
         .asString()
         .contains("cannot open rbd/half");
 
-    ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
+    ceph.system()
+        .recovery()
+        .resume(ceph.system().recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     host.unreadable = "";
     assertThat(ceph.paths("rbd")).doesNotContain("half");
@@ -480,7 +488,9 @@ class CephPlansTest {
 
     assertThatThrownBy(() ->
             ceph.system()
-                .resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none()))
+                .recovery()
+                .resume(
+                    ceph.system().recovery().unfinishedPlans().getFirst(), ProgressMonitor.none()))
         .hasMessageContaining("has changed since");
   }
 
@@ -501,7 +511,9 @@ class CephPlansTest {
     host.before =
         line -> assertThat(!line.contains("rm") || host.locks.containsKey("rbd")).isTrue();
 
-    ceph.system().undo(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
+    ceph.system()
+        .recovery()
+        .undo(ceph.system().recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday", "db@" + made.name(), "log");
   }
@@ -512,7 +524,9 @@ class CephPlansTest {
         .isTrue();
     ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
-    ceph.system().undo(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
+    ceph.system()
+        .recovery()
+        .undo(ceph.system().recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(monday).tags()).contains(VolumeTags.hold("audit"));
   }
@@ -524,7 +538,9 @@ class CephPlansTest {
     assertThat(isInterrupted(new Change.CompleteCopy(first), 5)).isTrue();
     var second = ceph.createFrom(copyInto(pool, "second", first), first);
 
-    ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
+    ceph.system()
+        .recovery()
+        .resume(ceph.system().recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(second).name()).isEqualTo("second");
     assertThat(ceph.volume(first).name()).isEqualTo("first");
@@ -560,11 +576,11 @@ class CephPlansTest {
     ceph.write("rbd/db", 3 * MIB, 4096, 5);
     var wednesday = ceph.snapshot(db, "wednesday");
     var read = new ArrayList<Integer>();
-    var parts = new ArrayList<>(ceph.system().delta(wednesday, tuesday).written());
+    var parts = new ArrayList<>(ceph.system().data().delta(wednesday, tuesday).written());
     parts.add(new VolumeRange(MIB + 512, 512));
 
     for (var part : parts) {
-      try (var open = ceph.system().open(wednesday, List.of(part), false)) {
+      try (var open = ceph.system().data().open(wednesday, List.of(part), false)) {
         read.add((int) open.read(0, 512).get());
       }
     }
@@ -579,9 +595,10 @@ class CephPlansTest {
     var tuesday = ceph.snapshot(db, "tuesday");
     ceph.write("rbd/db", MIB + 4096, 4096, 4);
     var wednesday = ceph.snapshot(db, "wednesday");
-    ceph.system().delta(wednesday, tuesday);
+    ceph.system().data().delta(wednesday, tuesday);
 
-    try (var open = ceph.system().open(wednesday, List.of(new VolumeRange(MIB, 8192)), false)) {
+    try (var open =
+        ceph.system().data().open(wednesday, List.of(new VolumeRange(MIB, 8192)), false)) {
       var bytes = open.read(0, 8192);
       assertThat(new byte[] {bytes.get(0), bytes.get(4096)}).containsExactly(3, 4);
     }
@@ -621,12 +638,12 @@ class CephPlansTest {
             .filter(it -> it.name().endsWith("-daily"))
             .toList();
 
-    for (var part : ceph.system().delta(tuesday, monday).written()) {
-      try (var open = ceph.system().open(tuesday, List.of(part), false)) {
+    for (var part : ceph.system().data().delta(tuesday, monday).written()) {
+      try (var open = ceph.system().data().open(tuesday, List.of(part), false)) {
         open.read(0, 512);
       }
       for (var other : others) {
-        ceph.system().delta(other.uuid(), null);
+        ceph.system().data().delta(other.uuid(), null);
       }
     }
 
@@ -635,7 +652,7 @@ class CephPlansTest {
 
   @Test
   void aFailedExportDoesNotReadAsZeroes() throws StorageException {
-    try (var open = ceph.system().open(monday, List.of(new VolumeRange(0, 512)), false)) {
+    try (var open = ceph.system().data().open(monday, List.of(new VolumeRange(0, 512)), false)) {
       host.before =
           _ -> {
             throw new InMemoryCeph.Errno(110);
@@ -649,7 +666,10 @@ class CephPlansTest {
     var first = ceph.createFrom(copyInto(pool, "first", null), pool);
     ceph.apply(new Change.CompleteCopy(first));
     ceph.write(
-        String.valueOf(ceph.system().details(first).get("rbd")).replace("@first", ""), 0, 4096, 9);
+        String.valueOf(ceph.system().monitoring().details(first).get("rbd")).replace("@first", ""),
+        0,
+        4096,
+        9);
 
     var second = ceph.createFrom(copyInto(pool, "second", first), first);
 
@@ -674,7 +694,7 @@ class CephPlansTest {
               return new SnapshotInspectionReport(List.of(), List.of());
             });
     var request = new SnapshotInspectionRequest(monday, true, List.of(), Map.of(), List.of(), null);
-    system.inspect(request, ProgressMonitor.none());
+    system.data().inspect(request, ProgressMonitor.none());
     assertThat(addresses).singleElement().asString().startsWith("nbd+unix:");
 
     host.before =
@@ -683,10 +703,12 @@ class CephPlansTest {
             throw new SimulatedCrash();
           }
         };
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
+    assertThatThrownBy(() -> system.data().inspect(request, ProgressMonitor.none()))
         .isInstanceOf(SimulatedCrash.class);
     host.before = _ -> {};
-    system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
+    system
+        .recovery()
+        .resume(system.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
     assertThat(host.ran)

@@ -108,7 +108,7 @@ class CephScanTest {
     processesOfALook();
 
     assertThat(processesOfALook()).isEqualTo(few);
-    ceph.system().usage();
+    ceph.system().monitoring().usage();
     assertThat(host.ran).hasSize(few);
   }
 
@@ -275,7 +275,7 @@ class CephScanTest {
   void aQuotaOfObjectsLimitsAPoolToo() throws StorageException {
     host.rbd.quotaObjects = 12;
 
-    assertThat(ceph.system().usage().getFirst().data().freeBytes()).isEqualTo(8 * MIB);
+    assertThat(ceph.system().monitoring().usage().getFirst().data().freeBytes()).isEqualTo(8 * MIB);
   }
 
   @Test

@@ -120,11 +120,12 @@ record CephTestClient(StorageSystem system, CephClient other) {
   }
 
   ByteBuffer contentOf(String uuid) throws StorageException {
-    return content(String.valueOf(system.details(uuid).get("rbd")));
+    return content(String.valueOf(system.monitoring().details(uuid).get("rbd")));
   }
 
   List<Problem> problems() throws StorageException {
     return system
+        .monitoring()
         .diagnose(inventory -> new RemedyAdvisor(inventory, system::preview, List.of()))
         .problems();
   }

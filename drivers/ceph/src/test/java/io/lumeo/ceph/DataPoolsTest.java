@@ -50,15 +50,15 @@ class DataPoolsTest {
     assertThat(ceph.system().inventory().pools())
         .extracting(Pool::uuid, pool -> pool.traits().term())
         .containsExactly(tuple(ceph.volume(db).pool(), "RBD pool"), tuple(data, "RBD data pool"));
-    assertThat(ceph.system().details(db)).containsEntry("dataPool", "ec");
-    assertThat(ceph.system().snapshotSpace(data)).isEmpty();
+    assertThat(ceph.system().monitoring().details(db)).containsEntry("dataPool", "ec");
+    assertThat(ceph.system().space().snapshotSpace(data)).isEmpty();
     assertThatThrownBy(() -> ceph.create(data, "x")).hasMessageContaining("only a data pool");
 
     var raise = new Change.ExtendPoolData(data, 128 * MIB);
     assertThat(ceph.system().preview(raise).steps()).hasSize(1);
     ceph.apply(raise);
 
-    assertThat(ceph.system().usage())
+    assertThat(ceph.system().monitoring().usage())
         .extracting(UsageSample::uuid, UsageSample::data)
         .contains(tuple(data, new SpaceUsage(128 * MIB, 60 * MIB)));
   }
@@ -80,7 +80,7 @@ class DataPoolsTest {
     var pool = ceph.volume(db).pool();
     host.addPool("newer");
     ceph.rbd("create", "--size", SIZE + "B", "--data-pool=newer", "rbd/log");
-    ceph.system().snapshotSpace(pool);
+    ceph.system().space().snapshotSpace(pool);
 
     assertThat(ceph.volume("rbd/log").dataPool()).isEqualTo(ceph.pool("newer"));
   }

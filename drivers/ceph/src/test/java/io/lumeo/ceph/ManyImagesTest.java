@@ -54,9 +54,9 @@ class ManyImagesTest {
 
     var noon = client.snapshot(image, "noon");
     client.apply(new Change.Rename(image, "renamed"));
-    assertThat(client.system().delta(noon, daily).written())
+    assertThat(client.system().data().delta(noon, daily).written())
         .containsExactly(new VolumeRange(0, 4096));
-    client.system().open(noon, List.of(new VolumeRange(0, 512)), false).close();
+    client.system().data().open(noon, List.of(new VolumeRange(0, 512)), false).close();
     client.apply(new Change.RollBack(image, noon, true, "safety"));
     var clone = client.createFrom(new Change.CreateClone(noon, "clone", true, tags()), noon);
     client.apply(new Change.Trash(clone, Duration.ZERO));
@@ -100,7 +100,7 @@ class ManyImagesTest {
     ceph.rbd("snap", "rm", "rbd/db@monday");
     ceph.rbd("snap", "create", "rbd/db@monday");
 
-    assertThatThrownBy(() -> ceph.system().delta(monday, null)).isInstanceOf(NotFound.class);
+    assertThatThrownBy(() -> ceph.system().data().delta(monday, null)).isInstanceOf(NotFound.class);
   }
 
   @Test

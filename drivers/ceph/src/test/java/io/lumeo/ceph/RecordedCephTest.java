@@ -50,7 +50,7 @@ class RecordedCephTest {
             .system();
     var seen = system.inventory();
 
-    var sample = system.ioCounters(seen);
+    var sample = system.monitoring().ioCounters(seen);
 
     assertThat(sample.notes()).singleElement().asString().contains("no latency");
     assertThat(sample.sources())
@@ -68,6 +68,7 @@ class RecordedCephTest {
         CephTestClient.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
     var diagnosis =
         ceph.system()
+            .monitoring()
             .diagnose(inventory -> new RemedyAdvisor(inventory, ceph.system()::preview, List.of()));
     var seen = diagnosis.inventory();
     var names = new VolumeNameResolver(seen);
@@ -85,7 +86,7 @@ class RecordedCephTest {
     assertThat(names.volume(POOL + "/tenant/vm").origin()).isEqualTo(base.uuid());
     assertThat(names.trashed("old").sizeBytes()).isEqualTo(MIB);
     assertThat(names.volume("ours").tags()).contains("a".repeat(100), VolumeTags.MANAGED);
-    assertThat(ceph.system().delta(base.uuid(), null).written())
+    assertThat(ceph.system().data().delta(base.uuid(), null).written())
         .containsExactly(new VolumeRange(0, 8192));
     assertThat(diagnosis.problems())
         .extracting(Problem::code, Problem::subject)

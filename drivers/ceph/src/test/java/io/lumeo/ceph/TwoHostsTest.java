@@ -127,11 +127,11 @@ class TwoHostsTest {
     here.apply(new Change.CreateClone(monday, "lumeo-verify-1", true, tags(VolumeTags.VERIFY)));
     var there = open("there").system();
 
-    assertThat(here.system().unfinishedPlans()).hasSize(1);
-    assertThat(there.unfinishedPlans()).isEmpty();
-    assertThat(cloneOfHere().system().unfinishedPlans()).isEmpty();
+    assertThat(here.system().recovery().unfinishedPlans()).hasSize(1);
+    assertThat(there.recovery().unfinishedPlans()).isEmpty();
+    assertThat(cloneOfHere().system().recovery().unfinishedPlans()).isEmpty();
     now = now.plusSeconds(25 * 3600);
-    assertThat(there.unfinishedPlans()).hasSize(1);
+    assertThat(there.recovery().unfinishedPlans()).hasSize(1);
   }
 
   /// Another machine with the same state directory.

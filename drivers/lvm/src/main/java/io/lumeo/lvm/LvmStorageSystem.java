@@ -41,9 +41,14 @@ import io.lumeo.lvm.transfer.MetadataSnapshotManager;
 import io.lumeo.lvm.transfer.SnapshotSpaceReader;
 import io.lumeo.lvm.transfer.ThinDeltaReader;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.ScrubAccess;
+import io.lumeo.storage.SpaceAccounting;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -86,7 +91,13 @@ import org.jspecify.annotations.Nullable;
 /// [LvmPlanner] decides, as a pure function of the host's state; [PlanExecutor] applies, step by
 /// step, with a [PlanJournal] in the state directory. Thread-safe; changes to one group are
 /// serialized, also across processes.
-public final class LvmStorageSystem implements StorageSystem {
+public final class LvmStorageSystem
+    implements StorageSystem,
+        SystemMonitoring,
+        SpaceAccounting,
+        VolumeDataAccess,
+        ScrubAccess,
+        PlanRecovery {
   private static final String INSPECTION = "a snapshot";
 
   private final String name;
@@ -157,6 +168,31 @@ public final class LvmStorageSystem implements StorageSystem {
   @Override
   public String name() {
     return name;
+  }
+
+  @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public SpaceAccounting space() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public ScrubAccess scrub() {
+    return this;
+  }
+
+  @Override
+  public PlanRecovery recovery() {
+    return this;
   }
 
   @Override
@@ -268,7 +304,7 @@ public final class LvmStorageSystem implements StorageSystem {
     if (pool.isPresent()) {
       throw new Refused("%s is inactive; activate it first".formatted(pool.get().fullName()));
     }
-    return StorageSystem.super.delta(snapshot, base, begin, limit);
+    return StorageSystem.super.data().delta(snapshot, base, begin, limit);
   }
 
   private static Optional<LogicalVolumeRow> inactivePool(LvmPlanContext context, String volume)

@@ -9,9 +9,14 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.pools.SharedPoolConnection.PoolTask;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.ScrubAccess;
+import io.lumeo.storage.SpaceAccounting;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DataChecksums;
@@ -23,6 +28,8 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeTags;
@@ -54,6 +61,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -66,7 +74,13 @@ import org.jspecify.annotations.Nullable;
 /// runs directly; longer plans run through [PlanExecutor] with a journal in the state directory.
 /// Thread-safe. Changes that could lose data are serialized across all processes that share the
 /// state directory.
-public final class PoolStorageSystem implements StorageSystem {
+public final class PoolStorageSystem
+    implements StorageSystem,
+        SystemMonitoring,
+        SpaceAccounting,
+        VolumeDataAccess,
+        ScrubAccess,
+        PlanRecovery {
   /// Bounds the size of a server's response. Further ranges are verified instead of skipped.
   private static final int MAX_UNMODIFIED_EXTENTS = 1 << 18;
 
@@ -136,6 +150,37 @@ public final class PoolStorageSystem implements StorageSystem {
   @Override
   public boolean isInventoryCheap() {
     return true;
+  }
+
+  @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public SpaceAccounting space() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public ScrubAccess scrub() {
+    return this;
+  }
+
+  @Override
+  public PlanRecovery recovery() {
+    return this;
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageException {
+    return new HealthCheckResult(inventory(), List.of());
   }
 
   @Override

@@ -84,6 +84,7 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
     try {
       if (!sets.isEmpty()) {
         system
+            .space()
             .freedBytes(sets, progress)
             .forEach((uuid, bytes) ->
                 measured.computeIfPresent(uuid, (_, count) -> count.withSnapshots(bytes)));

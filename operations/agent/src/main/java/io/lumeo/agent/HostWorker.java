@@ -259,7 +259,7 @@ final class HostWorker {
       usage = List.of();
     } else {
       prefetch = monitoring.prefetch(host, false);
-      usage = prefetch.during(host.system()::usage);
+      usage = prefetch.during(host.system().monitoring()::usage);
     }
     return known;
   }

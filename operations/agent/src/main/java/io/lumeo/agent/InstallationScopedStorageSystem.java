@@ -54,7 +54,7 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageException {
-    var diagnosis = system.diagnose(advisors);
+    var diagnosis = system.monitoring().diagnose(advisors);
     return new HealthCheckResult(
         scoped(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
   }

@@ -92,8 +92,10 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
     }
     long neededBytes;
     try (var start =
-        driver.open(
-            change.volume(), List.of(new VolumeRange(0, FileSystemSuperblock.BYTES)), false)) {
+        driver
+            .data()
+            .open(
+                change.volume(), List.of(new VolumeRange(0, FileSystemSuperblock.BYTES)), false)) {
       neededBytes =
           new FileSystemSuperblock(start.read(0, FileSystemSuperblock.BYTES).slice())
               .sizeBytes()
@@ -115,7 +117,8 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
   /// A message names the device by its number, which only the details have.
   private List<AttachmentStatus> deletedBy(Change.SendPoolMessage message) throws StorageException {
     for (var status : all()) {
-      if (driver.details(status.attachment().volumeUuid()).get("id") instanceof Number id
+      if (driver.monitoring().details(status.attachment().volumeUuid()).get("id")
+              instanceof Number id
           && message.deletes(id.longValue())) {
         return List.of(status);
       }

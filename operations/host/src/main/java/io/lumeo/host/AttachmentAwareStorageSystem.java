@@ -86,7 +86,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageException {
-    var result = system.diagnose(advisors);
+    var result = system.monitoring().diagnose(advisors);
     var inventory = withAttachments(result.inventory());
     var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
     var problems = new ArrayList<>(result.problems());
@@ -121,7 +121,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   /// that is its own device are read by the agent, on any host.
   @Override
   public IoSample ioCounters(Inventory seen) throws StorageException {
-    var own = system.ioCounters(seen);
+    var own = system.monitoring().ioCounters(seen);
     var counted = own.sources().stream().map(IoSource::uuid).collect(Collectors.toSet());
     var sources = new ArrayList<IoSource>();
     var uncounted =
@@ -244,7 +244,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   @Override
   public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
     guard().check(plan.plan().change());
-    return system.resume(plan, progress);
+    return system.recovery().resume(plan, progress);
   }
 
   private AttachedVolumeGuard guard() {

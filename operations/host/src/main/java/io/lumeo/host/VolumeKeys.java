@@ -31,7 +31,7 @@ public record VolumeKeys(LuksHeader header, Set<ByteBuffer> salts) {
     if (!VolumeTags.isEncrypted(volume.tags())) {
       return Optional.empty();
     }
-    try (var start = system.open(volume.uuid(), List.of(HEADER), false)) {
+    try (var start = system.data().open(volume.uuid(), List.of(HEADER), false)) {
       return parse(start.read(0, LuksHeader.DESCRIPTOR_BYTES));
     }
   }

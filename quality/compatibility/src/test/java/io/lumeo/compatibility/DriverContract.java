@@ -244,7 +244,7 @@ final class DriverContract {
     }
     var inspection =
         new SnapshotInspectionRequest(uuid, true, List.of(), Map.of(), List.of(), null);
-    assertThatThrownBy(() -> target.system().inspect(inspection, ProgressMonitor.none()))
+    assertThatThrownBy(() -> target.system().data().inspect(inspection, ProgressMonitor.none()))
         .hasMessageContaining("incomplete copy");
     if (random.nextInt(4) > 0) {
       write(target, incomplete, new byte[(int) incomplete.sizeBytes()]);

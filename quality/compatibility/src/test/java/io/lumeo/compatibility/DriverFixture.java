@@ -207,7 +207,7 @@ interface DriverFixture {
     }
 
     private String spec(Volume volume) throws StorageException {
-      return String.valueOf(system.details(volume.uuid()).get("rbd"));
+      return String.valueOf(system.monitoring().details(volume.uuid()).get("rbd"));
     }
   }
 }

@@ -125,7 +125,7 @@ public abstract class OperationsSuite {
   void end() throws Exception {
     try (var open = place) {
       open.expectWritten();
-      assertThat(open.system().unfinishedPlans()).isEmpty();
+      assertThat(open.system().recovery().unfinishedPlans()).isEmpty();
     }
   }
 
@@ -392,7 +392,7 @@ public abstract class OperationsSuite {
   }
 
   private long sample(String uuid) throws StorageException {
-    for (var sample : place.system().usage()) {
+    for (var sample : place.system().monitoring().usage()) {
       if (sample.uuid().equals(uuid) && sample.data() != null) {
         return sample.data().sizeBytes();
       }
@@ -481,11 +481,11 @@ public abstract class OperationsSuite {
             List.of("/sentinel"),
             restored);
     if (!place.isLookedInto()) {
-      assertThatThrownBy(() -> place.system().inspect(request, ProgressMonitor.none()))
+      assertThatThrownBy(() -> place.system().data().inspect(request, ProgressMonitor.none()))
           .isInstanceOf(Unsupported.class);
       return;
     }
-    var inspection = place.system().inspect(request, ProgressMonitor.none());
+    var inspection = place.system().data().inspect(request, ProgressMonitor.none());
     assertThat(inspection.checks().stream().filter(finding -> !finding.passed()))
         .as(inspection.toString())
         .extracting(CheckOutcome::check)
@@ -513,13 +513,13 @@ public abstract class OperationsSuite {
     var plan = dying.plan(trashHasSteps ? trash : completionOfACopy("cut-copy"));
     assertThat(plan.steps()).hasSizeGreaterThan(1);
     assertThatThrownBy(() -> dying.apply(plan, ProgressMonitor.none())).isInstanceOf(Died.class);
-    var unfinished = place.system().unfinishedPlans();
+    var unfinished = place.system().recovery().unfinishedPlans();
     assertThat(unfinished).hasSize(1);
     assertThat(unfinished.getFirst().plan()).isEqualTo(plan);
     seen = null;
-    var outcome = place.system().resume(unfinished.getFirst(), ProgressMonitor.none());
+    var outcome = place.system().recovery().resume(unfinished.getFirst(), ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
-    assertThat(place.system().unfinishedPlans()).isEmpty();
+    assertThat(place.system().recovery().unfinishedPlans()).isEmpty();
     if (trashHasSteps) {
       assertThat(names()).doesNotContain("cut").anyMatch(name -> name.endsWith("-cut"));
     } else {

@@ -4,12 +4,17 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.ScrubAccess;
+import io.lumeo.storage.SpaceAccounting;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
@@ -18,7 +23,9 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -39,6 +46,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// An in-memory [StorageSystem] that honors the contract: a plan is valid for one sequence number,
@@ -51,7 +59,13 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread-safe.
-public final class InMemoryStorageSystem implements StorageSystem {
+public final class InMemoryStorageSystem
+    implements StorageSystem,
+        SystemMonitoring,
+        SpaceAccounting,
+        VolumeDataAccess,
+        ScrubAccess,
+        PlanRecovery {
 
   /// The faults that can be injected into a call.
   public enum InjectedFault {
@@ -347,6 +361,37 @@ public final class InMemoryStorageSystem implements StorageSystem {
   @Override
   public String name() {
     return name;
+  }
+
+  @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public SpaceAccounting space() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public ScrubAccess scrub() {
+    return this;
+  }
+
+  @Override
+  public PlanRecovery recovery() {
+    return this;
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageException {
+    return new HealthCheckResult(inventory(), List.of());
   }
 
   @Override

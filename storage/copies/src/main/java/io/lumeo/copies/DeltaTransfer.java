@@ -31,7 +31,7 @@ record DeltaTransfer(
   /// @return bytes transferred
   long transfer(SnapshotDelta delta, boolean resuming) throws StorageException {
     for (var batch : VolumeRange.batches(delta.emptied())) {
-      try (var to = target.open(copy, batch, true)) {
+      try (var to = target.data().open(copy, batch, true)) {
         to.zero();
       }
     }
@@ -39,8 +39,8 @@ record DeltaTransfer(
     long done = 0;
     boolean alreadyCopied = resuming;
     for (var batch : VolumeRange.batches(delta.written())) {
-      try (var from = source.open(snapshot, batch, false);
-          var to = target.open(copy, batch, true)) {
+      try (var from = source.data().open(snapshot, batch, false);
+          var to = target.data().open(copy, batch, true)) {
         // Batches go in order, so after the first missing one no checksum needs to be read.
         alreadyCopied = alreadyCopied && Arrays.equals(from.digest(), to.digest());
         if (!alreadyCopied) {

@@ -83,18 +83,18 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
   public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
     return base != null && real(base).equals(real(snapshot))
         ? new SnapshotDelta(List.of(), List.of())
-        : system.delta(real(snapshot), base == null ? null : real(base));
+        : system.data().delta(real(snapshot), base == null ? null : real(base));
   }
 
   @Override
   public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
-    return system.unmodifiedExtents(real(snapshot));
+    return system.data().unmodifiedExtents(real(snapshot));
   }
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
       throws StorageException {
-    var channel = system.open(real(volume), ranges, writable);
+    var channel = system.data().open(real(volume), ranges, writable);
     return volume.equals(salvaged.uuid()) ? new SalvagingChannel(channel, ranges) : channel;
   }
 
@@ -134,6 +134,7 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
         if (lengthBytes <= PAGE_BYTES) {
           // A lost connection is not a bad sector.
           if (!system
+              .scrub()
               .checksums(damaged.uuid(), parts, PAGE_BYTES)
               .contains(DataChecksums.UNREADABLE)) {
             throw failure;

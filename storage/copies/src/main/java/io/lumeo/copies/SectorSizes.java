@@ -22,7 +22,7 @@ public record SectorSizes(int contentBytes, int targetBytes) {
   public static SectorSizes of(
       StorageSystem source, Volume volume, StorageSystem target, String pool)
       throws StorageException {
-    return new SectorSizes(ofContent(source, volume), target.sectorBytes(pool));
+    return new SectorSizes(ofContent(source, volume), target.data().sectorBytes(pool));
   }
 
   /// The sector size that a volume's content was written for, in bytes.
@@ -30,7 +30,7 @@ public record SectorSizes(int contentBytes, int targetBytes) {
   /// @throws StorageException if the system cannot be queried
   public static int ofContent(StorageSystem system, Volume volume) throws StorageException {
     var recorded = VolumeTags.sectorSizeIn(volume.tags());
-    return recorded.isPresent() ? recorded.get() : system.sectorBytes(volume.pool());
+    return recorded.isPresent() ? recorded.get() : system.data().sectorBytes(volume.pool());
   }
 
   /// Returns `tags`, plus a sector size tag if the two sizes differ.

@@ -176,8 +176,9 @@ public final class SnapshotCopier {
   private SnapshotDelta delta(Volume snapshot, Optional<Volume> older, String pool)
       throws StorageException {
     return source
+        .data()
         .delta(snapshot.uuid(), older.map(Volume::uuid).orElse(null))
-        .alignedTo(target.sectorBytes(pool), snapshot.sizeBytes());
+        .alignedTo(target.data().sectorBytes(pool), snapshot.sizeBytes());
   }
 
   /// The incomplete copies in a pool of any snapshot of the same volume.

@@ -46,9 +46,10 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
     if (!sizesMatch(pair)) {
       return false;
     }
-    int sectorBytes = target.sectorBytes(copy.pool());
+    int sectorBytes = target.data().sectorBytes(copy.pool());
     var onSource =
         source
+            .data()
             .delta(snapshot.uuid(), base.map(it -> it.snapshot().uuid()).orElse(null))
             .alignedTo(sectorBytes, snapshot.sizeBytes());
     var onTarget = changesOf(copy, base).alignedTo(sectorBytes, copy.sizeBytes());
@@ -82,7 +83,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   private SnapshotDelta changesOf(Volume copy, Optional<SnapshotCopyPair> base)
       throws StorageException {
     try {
-      return target.delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null));
+      return target.data().delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null));
     } catch (StorageException.Refused _) {
       // LVM refuses while its metadata is nearly full. Reading everything gives the same result.
       return new SnapshotDelta(List.of(new VolumeRange(0, copy.sizeBytes())), List.of());
@@ -92,8 +93,8 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   /// Whether a pair that was equal when the copy was completed still is. Finds every write and
   /// discard on either side, but not damage below the storage system.
   boolean stillMatches(SnapshotCopyPair pair) throws StorageException {
-    var onSource = source.unmodifiedExtents(pair.snapshot().uuid());
-    var onTarget = target.unmodifiedExtents(pair.copy().uuid());
+    var onSource = source.data().unmodifiedExtents(pair.snapshot().uuid());
+    var onTarget = target.data().unmodifiedExtents(pair.copy().uuid());
     var recorded = VolumeTags.fingerprintIn(pair.copy().tags());
     if (covers(onSource, pair.snapshot())) {
       if (onSource.equals(onTarget) && covers(onTarget, pair.copy())) {
@@ -110,10 +111,10 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   /// again. Ceph would stream a whole image for a few ranges. Empty unless only the copy can be
   /// modified.
   Optional<String> fingerprint(SnapshotCopyPair pair) throws StorageException {
-    if (!covers(source.unmodifiedExtents(pair.snapshot().uuid()), pair.snapshot())) {
+    if (!covers(source.data().unmodifiedExtents(pair.snapshot().uuid()), pair.snapshot())) {
       return Optional.empty();
     }
-    var unmodified = target.unmodifiedExtents(pair.copy().uuid());
+    var unmodified = target.data().unmodifiedExtents(pair.copy().uuid());
     return covers(unmodified, pair.copy())
         ? Optional.empty()
         : Optional.of(fingerprint(pair, unmodified));
@@ -127,10 +128,11 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
     digest.update(
         bytes(pair.snapshot().sizeBytes(), copy.sizeBytes(), VolumeRange.totalBytes(unmodified)));
     for (var batch :
-        VolumeRange.batches(subtract(target.delta(copy.uuid(), null).written(), unmodified))) {
+        VolumeRange.batches(
+            subtract(target.data().delta(copy.uuid(), null).written(), unmodified))) {
       checkNotCancelled(copy);
       batch.forEach(range -> digest.update(bytes(range.offset(), range.end())));
-      try (var parts = target.open(copy.uuid(), batch, false)) {
+      try (var parts = target.data().open(copy.uuid(), batch, false)) {
         digest.update(parts.digest());
       }
     }
@@ -156,8 +158,8 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
     for (var batch : VolumeRange.batches(ranges)) {
       progress.report("verify", done, total);
       checkNotCancelled(copy);
-      try (var expected = system.open(reference.uuid(), batch, false);
-          var actual = target.open(copy.uuid(), batch, false);
+      try (var expected = system.data().open(reference.uuid(), batch, false);
+          var actual = target.data().open(copy.uuid(), batch, false);
           var reader =
               Executors.newThreadPerTaskExecutor(
                   Thread.ofPlatform().daemon().name("copy-verifier").factory())) {

@@ -59,7 +59,7 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   }
 
   private Pool currentPool() throws StorageException {
-    return system.usage().stream()
+    return system.monitoring().usage().stream()
         .filter(sample -> sample.uuid().equals(pool.uuid()))
         .map(sample -> sample.applyTo(pool))
         .findFirst()

@@ -20,7 +20,7 @@ public final class ZeroRangeVerifier {
   public static boolean readsAsZeroes(StorageSystem system, String volume, List<VolumeRange> ranges)
       throws StorageException {
     for (var batch : VolumeRange.batches(ranges)) {
-      try (var parts = system.open(volume, batch, false)) {
+      try (var parts = system.data().open(volume, batch, false)) {
         var zeroes = ByteBuffer.allocate(VolumeRangeChannel.MAX_IO_BYTES);
         var expected = new PaddedDigest();
         for (long left = parts.sizeBytes(); left > 0; left -= zeroes.limit()) {

@@ -27,8 +27,15 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Base class for decorators: delegates every call to another [StorageSystem].
-public abstract class ForwardingStorageSystem implements StorageSystem {
+/// Base class for decorators: delegates every call to another [StorageSystem], including those of
+/// its capability interfaces.
+public abstract class ForwardingStorageSystem
+    implements StorageSystem,
+        SystemMonitoring,
+        SpaceAccounting,
+        VolumeDataAccess,
+        ScrubAccess,
+        PlanRecovery {
   /// The delegate.
   protected final StorageSystem system;
 
@@ -58,6 +65,31 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public SpaceAccounting space() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public ScrubAccess scrub() {
+    return this;
+  }
+
+  @Override
+  public PlanRecovery recovery() {
+    return this;
+  }
+
+  @Override
   public Inventory inventory() throws StorageException {
     return forward(target -> target.inventory());
   }
@@ -80,7 +112,7 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageException {
-    return forward(target -> target.diagnose(advisors));
+    return forward(target -> target.monitoring().diagnose(advisors));
   }
 
   @Override
@@ -90,7 +122,7 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
 
   @Override
   public Map<String, @Nullable Object> details(String uuid) throws StorageException {
-    return forward(target -> target.details(uuid));
+    return forward(target -> target.monitoring().details(uuid));
   }
 
   @Override
@@ -105,34 +137,34 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
 
   @Override
   public List<UsageSample> usage() throws StorageException {
-    return forward(target -> target.usage());
+    return forward(target -> target.monitoring().usage());
   }
 
   @Override
   public IoSample ioCounters(Inventory seen) throws StorageException {
-    return forward(target -> target.ioCounters(seen));
+    return forward(target -> target.monitoring().ioCounters(seen));
   }
 
   @Override
   public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
-    return forward(target -> target.snapshotSpace(pool));
+    return forward(target -> target.space().snapshotSpace(pool));
   }
 
   @Override
   public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
       throws StorageException {
-    return forward(target -> target.freedBytes(sets, progress));
+    return forward(target -> target.space().freedBytes(sets, progress));
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageException {
-    return forward(target -> target.exclusiveBytes(volumes, progress));
+    return forward(target -> target.space().exclusiveBytes(volumes, progress));
   }
 
   @Override
   public SpaceUsageExplanation explain(String volume) throws StorageException {
-    return forward(target -> target.explain(volume));
+    return forward(target -> target.space().explain(volume));
   }
 
   @Override
@@ -142,36 +174,36 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
 
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
-    return forward(target -> target.delta(snapshot, base));
+    return forward(target -> target.data().delta(snapshot, base));
   }
 
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
       throws StorageException {
-    return forward(target -> target.delta(snapshot, base, begin, limit));
+    return forward(target -> target.data().delta(snapshot, base, begin, limit));
   }
 
   @Override
   public int sectorBytes(String pool) throws StorageException {
-    return forward(target -> target.sectorBytes(pool));
+    return forward(target -> target.data().sectorBytes(pool));
   }
 
   @Override
   public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
-    return forward(target -> target.unmodifiedExtents(snapshot));
+    return forward(target -> target.data().unmodifiedExtents(snapshot));
   }
 
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageException {
-    return forward(target -> target.open(volume, parts, writable));
+    return forward(target -> target.data().open(volume, parts, writable));
   }
 
   @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
       throws StorageException {
     forward(target -> {
-      target.mappings(volume, range, visitor);
+      target.scrub().mappings(volume, range, visitor);
       return true;
     });
   }
@@ -179,19 +211,19 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   @Override
   public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
       throws StorageException {
-    return forward(target -> target.checksums(volume, ranges, unitBytes));
+    return forward(target -> target.scrub().checksums(volume, ranges, unitBytes));
   }
 
   @Override
   public List<String> checksums(
       String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
       throws StorageException {
-    return forward(target -> target.checksums(volume, ranges, unitBytes, onRead));
+    return forward(target -> target.scrub().checksums(volume, ranges, unitBytes, onRead));
   }
 
   @Override
   public boolean repair(String volume, DataRepair repair) throws StorageException {
-    return forward(target -> target.repair(volume, repair));
+    return forward(target -> target.scrub().repair(volume, repair));
   }
 
   @Override
@@ -221,27 +253,27 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
 
   @Override
   public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
-    return forward(target -> target.unfinishedPlans());
+    return forward(target -> target.recovery().unfinishedPlans());
   }
 
   @Override
   public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
-    return forward(target -> target.unfinishedPlans(seen));
+    return forward(target -> target.recovery().unfinishedPlans(seen));
   }
 
   @Override
   public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
-    return forward(target -> target.resume(plan, progress));
+    return forward(target -> target.recovery().resume(plan, progress));
   }
 
   @Override
   public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
-    return forward(target -> target.undo(plan, progress));
+    return forward(target -> target.recovery().undo(plan, progress));
   }
 
   @Override
   public SnapshotInspectionReport inspect(
       SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
-    return forward(target -> target.inspect(request, progress));
+    return forward(target -> target.data().inspect(request, progress));
   }
 }

@@ -13,10 +13,14 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.SpaceAccounting;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -57,7 +61,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Without a quorum, inventories come from any master and are [marked as stale][Inventory#isStale];
 /// plans never use stale data.
-final class ClusterStorageSystem implements StorageSystem {
+final class ClusterStorageSystem
+    implements StorageSystem, SystemMonitoring, SpaceAccounting, VolumeDataAccess, PlanRecovery {
   /// Up to so many volumes, an inventory is one request to the masters.
   private static final int CHEAP_INVENTORY_LIMIT = 1000;
 
@@ -107,6 +112,26 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   // --- inventory
+
+  @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public SpaceAccounting space() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public PlanRecovery recovery() {
+    return this;
+  }
 
   @Override
   public Inventory inventory() throws StorageException {

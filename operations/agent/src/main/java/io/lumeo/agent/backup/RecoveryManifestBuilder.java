@@ -145,6 +145,7 @@ public record RecoveryManifestBuilder(
     var options = new TreeMap<String, String>();
     if (!known.isEmpty()) {
       host.system()
+          .monitoring()
           .details(volume.uuid())
           .forEach((key, value) ->
               known.stream()

@@ -368,7 +368,7 @@ public final class ChangeService {
         author,
         "plan.finish",
         unfinished.plan(),
-        () -> system.resume(unfinished, progress));
+        () -> system.recovery().resume(unfinished, progress));
   }
 
   /// Undoes an interrupted plan. Not for a dry run.
@@ -381,7 +381,11 @@ public final class ChangeService {
       ProgressMonitor progress)
       throws StorageException {
     return recover(
-        system, author, "plan.undo", unfinished.plan(), () -> system.undo(unfinished, progress));
+        system,
+        author,
+        "plan.undo",
+        unfinished.plan(),
+        () -> system.recovery().undo(unfinished, progress));
   }
 
   private PlanOutcome recover(

@@ -55,8 +55,10 @@ public final class InterruptedPlanRecovery {
   /// @throws StorageException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
   public RecoveryResult recover(@Nullable Inventory seen) throws IOException {
-    return recoverAll(
-        () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
+    return recoverAll(() ->
+        seen == null
+            ? host.system().recovery().unfinishedPlans()
+            : host.system().recovery().unfinishedPlans(seen));
   }
 
   /// Recovers plans on a host that another installation manages. Inspection clones are skipped,
@@ -69,7 +71,7 @@ public final class InterruptedPlanRecovery {
   }
 
   private List<UnfinishedPlan> unfinishedButInspections() throws StorageException {
-    var all = host.system().unfinishedPlans();
+    var all = host.system().recovery().unfinishedPlans();
     if (all.isEmpty()) {
       return all;
     }
@@ -135,7 +137,11 @@ public final class InterruptedPlanRecovery {
     var execution =
         state
             .changes()
-            .execute(system, plan, false, () -> system.resume(interrupted, ProgressMonitor.none()));
+            .execute(
+                system,
+                plan,
+                false,
+                () -> system.recovery().resume(interrupted, ProgressMonitor.none()));
     var message = execution.result().message();
     var isDone = execution.thrown() == null;
     state.changes().notifyListeners(plan, !isDone);

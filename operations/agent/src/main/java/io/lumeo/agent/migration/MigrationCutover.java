@@ -306,7 +306,7 @@ public final class MigrationCutover {
 
   private boolean differ(Volume snapshot, Volume older) throws StorageException {
     return snapshot.sizeBytes() != older.sizeBytes()
-        || !run.context().system().delta(snapshot.uuid(), older.uuid()).isEmpty();
+        || !run.context().system().data().delta(snapshot.uuid(), older.uuid()).isEmpty();
   }
 
   /// Its first snapshot is the base for moving back. The copy is not: few systems can compare a
@@ -410,7 +410,7 @@ public final class MigrationCutover {
     var name = migration.marked(targetState.inventory(), volume.pool(), "lumeo-check-");
     var now = run.snapshot(run.target(), targetState.inventory(), volume, name, new TreeSet<>());
     try {
-      return system.delta(now.uuid(), first.get().uuid()).isEmpty();
+      return system.data().delta(now.uuid(), first.get().uuid()).isEmpty();
     } finally {
       run.apply(run.target(), new Change.Delete(now.uuid()));
     }

@@ -311,7 +311,7 @@ public record MigrationRun(
   /// @return the host afterwards
   Inventory recover(ManagedHost host) throws StorageException {
     var seen = host.system().basicInventory();
-    for (var unfinished : host.system().unfinishedPlans(seen)) {
+    for (var unfinished : host.system().recovery().unfinishedPlans(seen)) {
       var inventory = seen;
       Predicate<String> isOwn =
           uuid ->

@@ -147,7 +147,8 @@ final class HealthCheckJob implements PeriodicJob {
 
   private List<MetricSample> diagnose(ManagedHost host) throws StorageException {
     var current = configuration.get();
-    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, current));
+    var diagnosis =
+        host.system().monitoring().diagnose(inventory -> host.advisor(inventory, current));
     var inventory = diagnosis.inventory();
     var extended = extended(inventory);
     var ineffective =

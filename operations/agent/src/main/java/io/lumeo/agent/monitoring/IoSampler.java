@@ -30,7 +30,7 @@ public final class IoSampler {
   /// @throws StorageException if the host does not answer
   public IoSample read(ManagedHost host, Inventory inventory) throws StorageException {
     return ofKernel(kernel.read(host, inventory.takenAt()), inventory)
-        .plus(host.system().ioCounters(inventory))
+        .plus(host.system().monitoring().ioCounters(inventory))
         .plus(JobIoMeter.running());
   }
 

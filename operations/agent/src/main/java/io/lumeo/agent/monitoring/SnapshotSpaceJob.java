@@ -60,7 +60,7 @@ public final class SnapshotSpaceJob implements PeriodicJob, AutoCloseable {
 
   private void read(PollResult.Success host, Pool pool, Instant now) {
     try {
-      var snapshots = host.host().system().snapshotSpace(pool.uuid());
+      var snapshots = host.host().system().space().snapshotSpace(pool.uuid());
       var bytes = new HashMap<>(countVolumes(host, pool));
       var ending = new HashMap<String, Long>();
       for (var space : snapshots) {
@@ -92,7 +92,7 @@ public final class SnapshotSpaceJob implements PeriodicJob, AutoCloseable {
             .filter(volume -> volume.pool().equals(pool.uuid()) && !volume.isSnapshot())
             .map(Volume::uuid)
             .collect(Collectors.toSet());
-    return host.host().system().exclusiveBytes(volumes, ProgressMonitor.none());
+    return host.host().system().space().exclusiveBytes(volumes, ProgressMonitor.none());
   }
 
   /// Cancels a running measurement, which first releases the pool's metadata.

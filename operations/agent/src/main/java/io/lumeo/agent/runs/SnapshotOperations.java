@@ -97,7 +97,7 @@ public record SnapshotOperations(
     var pending = recorder.recordIntent(intent, description);
     SnapshotInspectionReport inspection;
     try {
-      inspection = host.system().inspect(request, progress);
+      inspection = host.system().data().inspect(request, progress);
     } catch (StorageException | RuntimeException failure) {
       var message = "%s: %s".formatted(description, failure.getMessage());
       pending.end(List.of(recorder.line(intent, AuditResult.FAILED, message)));

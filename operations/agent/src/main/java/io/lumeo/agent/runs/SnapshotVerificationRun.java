@@ -172,7 +172,7 @@ public final class SnapshotVerificationRun {
       }
     }
     var request = new SnapshotInspectionRequest(uuid, true, sentinels, checksums, List.of(), null);
-    var inspection = context.system().inspect(request, progress);
+    var inspection = context.system().data().inspect(request, progress);
     checks.addAll(inspection.checks());
     if (inspection.recognizedNothing() && inspection.verdict() != Verdict.FAILED) {
       lostSinceEarlier(uuid).ifPresent(checks::add);
@@ -222,7 +222,7 @@ public final class SnapshotVerificationRun {
         new SnapshotInspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
     boolean isNotedHere = context.inspected().add(uuid);
     try {
-      return !context.system().inspect(request, progress).recognizedNothing();
+      return !context.system().data().inspect(request, progress).recognizedNothing();
     } catch (StorageException.Unsupported encrypted) {
       return true;
     } catch (StorageException.Cancelled e) {
@@ -283,6 +283,7 @@ public final class SnapshotVerificationRun {
       var inspection =
           context
               .system()
+              .data()
               .inspect(
                   new SnapshotInspectionRequest(
                       uuid,

@@ -13,22 +13,23 @@ import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.SpaceAccounting;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.SnapshotInspectionReport;
-import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.SamplePoolTraits;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Duration;
@@ -262,7 +263,17 @@ public final class HostFixture {
       @Nullable List<ReclaimableSnapshotSpace> spaces,
       List<Problem> problems,
       boolean isInventoryCheap)
-      implements StorageSystem {
+      implements StorageSystem, SystemMonitoring, SpaceAccounting {
+    @Override
+    public SystemMonitoring monitoring() {
+      return this;
+    }
+
+    @Override
+    public SpaceAccounting space() {
+      return this;
+    }
+
     @Override
     public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
       if (spaces == null) {
@@ -309,18 +320,12 @@ public final class HostFixture {
     }
 
     @Override
-    public List<UnfinishedPlan> unfinishedPlans() {
+    public PlanRecovery recovery() {
       throw asked();
     }
 
     @Override
-    public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) {
-      throw asked();
-    }
-
-    @Override
-    public SnapshotInspectionReport inspect(
-        SnapshotInspectionRequest request, ProgressMonitor progress) {
+    public VolumeDataAccess data() {
       throw asked();
     }
   }

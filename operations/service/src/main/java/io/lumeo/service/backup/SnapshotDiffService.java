@@ -219,7 +219,7 @@ public record SnapshotDiffService(
       return;
     }
     var whole = List.of(new VolumeRange(0, snapshot.sizeBytes()));
-    try (var channel = system.open(snapshot.uuid(), whole, false)) {
+    try (var channel = system.data().open(snapshot.uuid(), whole, false)) {
       var device = new RangeChannelDevice(channel, whole, _ -> {});
       try {
         action.run(device, sectorBytes);

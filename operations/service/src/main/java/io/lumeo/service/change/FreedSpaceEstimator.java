@@ -39,7 +39,7 @@ public final class FreedSpaceEstimator {
             : "deleting " + what;
     var unknown = "the space that %s would free is unknown: ".formatted(action);
     try (var progress = context.progress(ProgressActivity.STEPS)) {
-      var bytes = system.freedBytes(Map.of("deleted", snapshots), progress).get("deleted");
+      var bytes = system.space().freedBytes(Map.of("deleted", snapshots), progress).get("deleted");
       return Optional.of(
           bytes == null
               ? unknown + "this system cannot measure it"

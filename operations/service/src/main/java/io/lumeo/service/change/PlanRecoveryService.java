@@ -20,7 +20,15 @@ public record PlanRecoveryService(LocalServiceContext context) {
   /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public List<PlanView> list(String system) throws IOException {
-    return context.locator().locate(system).configured().setup().system().unfinishedPlans().stream()
+    return context
+        .locator()
+        .locate(system)
+        .configured()
+        .setup()
+        .system()
+        .recovery()
+        .unfinishedPlans()
+        .stream()
         .map(PlanView::of)
         .toList();
   }
@@ -65,7 +73,7 @@ public record PlanRecoveryService(LocalServiceContext context) {
   }
 
   private static UnfinishedPlan find(StorageSystem system, String id) throws StorageException {
-    return system.unfinishedPlans().stream()
+    return system.recovery().unfinishedPlans().stream()
         .filter(unfinished -> unfinished.plan().id().equals(id))
         .findFirst()
         .orElseThrow(() ->

@@ -150,7 +150,7 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageException {
     return forward(target -> {
-      var channel = target.open(volume, parts, writable);
+      var channel = target.data().open(volume, parts, writable);
       return target.equals(local) ? new ResumingChannel(channel, volume, parts, writable) : channel;
     });
   }
@@ -162,13 +162,15 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
     var next = new AtomicLong(range.offset());
     forward(target -> {
       if (next.get() < range.end()) {
-        target.mappings(
-            volume,
-            new VolumeRange(next.get(), range.end() - next.get()),
-            mapping -> {
-              visitor.accept(mapping);
-              next.set(mapping.end());
-            });
+        target
+            .scrub()
+            .mappings(
+                volume,
+                new VolumeRange(next.get(), range.end() - next.get()),
+                mapping -> {
+                  visitor.accept(mapping);
+                  next.set(mapping.end());
+                });
       }
       return true;
     });
@@ -237,13 +239,13 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   @Override
   public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
       throws StorageException {
-    return change(target -> target.resume(unfinished, progress));
+    return change(target -> target.recovery().resume(unfinished, progress));
   }
 
   @Override
   public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
       throws StorageException {
-    return change(target -> target.undo(unfinished, progress));
+    return change(target -> target.recovery().undo(unfinished, progress));
   }
 
   /// The caller may rely on the server to audit the change, so there is no fallback to the files.

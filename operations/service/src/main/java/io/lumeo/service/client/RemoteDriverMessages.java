@@ -42,7 +42,7 @@ public final class RemoteDriverMessages {
   /// @param fields a JSON object
   public record DriverDetails(Object fields) {}
 
-  /// The result of [io.lumeo.storage.StorageSystem#unmodifiedExtents].
+  /// The result of [io.lumeo.storage.VolumeDataAccess#unmodifiedExtents].
   public record UnmodifiedExtents(List<VolumeRange> extents) {}
 
   /// The first mappings of a range, in ascending order.
@@ -50,7 +50,7 @@ public final class RemoteDriverMessages {
   /// @param next the offset at which to continue; null after the last page
   public record MappingPage(List<MappedRange> mappings, @Nullable Long next) {}
 
-  /// The arguments of [io.lumeo.storage.StorageSystem#checksums].
+  /// The arguments of [io.lumeo.storage.ScrubAccess#checksums].
   public record ChecksumRequest(List<VolumeRange> ranges, int unitBytes) {
     private static final int MAX_UNIT_BYTES = 8 << 20;
     private static final int MAX_UNITS = 1 << 16;
@@ -65,10 +65,10 @@ public final class RemoteDriverMessages {
     }
   }
 
-  /// The result of [io.lumeo.storage.StorageSystem#checksums].
+  /// The result of [io.lumeo.storage.ScrubAccess#checksums].
   public record ChecksumList(List<String> checksums) {}
 
-  /// The result of [io.lumeo.storage.StorageSystem#repair].
+  /// The result of [io.lumeo.storage.ScrubAccess#repair].
   public record DataRepairResult(boolean repaired) {}
 
   /// The owner's one-time sign-in link, valid for ten minutes.

@@ -12,11 +12,16 @@ import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
 import io.lumeo.service.client.RemoteDriverMessages.UsageView;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.ScrubAccess;
+import io.lumeo.storage.SpaceAccounting;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.CloneBasedInspector;
@@ -27,6 +32,8 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ChangeAuditContext;
@@ -55,7 +62,12 @@ import org.jspecify.annotations.Nullable;
 /// @param name the caller's name for the system; the server may use another
 record RemotePoolStorageSystem(
     String name, PoolServerClient server, Function<StorageSystem, CloneBasedInspector> inspections)
-    implements StorageSystem {
+    implements StorageSystem,
+        SystemMonitoring,
+        SpaceAccounting,
+        VolumeDataAccess,
+        ScrubAccess,
+        PlanRecovery {
   private static final String PLANS = SYSTEM + "/plans";
 
   /// The maximum number of reads of a pool that changes between pages.
@@ -66,6 +78,37 @@ record RemotePoolStorageSystem(
 
   /// This many characters fit in a request line in any encoding.
   private static final int MAX_REASON_LENGTH = 600;
+
+  @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public SpaceAccounting space() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public ScrubAccess scrub() {
+    return this;
+  }
+
+  @Override
+  public PlanRecovery recovery() {
+    return this;
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageException {
+    return new HealthCheckResult(inventory(), List.of());
+  }
 
   @Override
   public Inventory inventory() throws StorageException {

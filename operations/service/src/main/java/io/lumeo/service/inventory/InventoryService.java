@@ -96,7 +96,7 @@ public record InventoryService(ServiceContext context) {
             all.remove("usableSizeBytes");
             all.remove("usableFreeBytes");
           }
-          target.reader().details(pool.uuid()).forEach(all::putIfAbsent);
+          target.reader().monitoring().details(pool.uuid()).forEach(all::putIfAbsent);
           return all;
         });
   }
@@ -127,7 +127,7 @@ public record InventoryService(ServiceContext context) {
     var system = context.observer().locate("").reader();
     var found = system.inventory();
     var lines = new ArrayList<UsageRow>();
-    for (var sample : system.usage()) {
+    for (var sample : system.monitoring().usage()) {
       var line = UsageRow.of(found, sample);
       if (name == null || name.equals(line.name()) || name.equals(line.uuid())) {
         lines.add(line);

@@ -156,7 +156,7 @@ public final class VolumeLister {
       wanted.put(set.getKey(), Set.copyOf(set.getValue()));
     }
     try (var progress = context.progress(ProgressActivity.STEPS)) {
-      return context.observer().locate(system).reader().freedBytes(wanted, progress);
+      return context.observer().locate(system).reader().space().freedBytes(wanted, progress);
     }
   }
 
@@ -331,7 +331,7 @@ public final class VolumeLister {
     fields.put("tags", tags.apply(row.tags()));
     var mapped = row.mappedBytes();
     var exclusive = row.exclusiveBytes();
-    var details = target.reader().details(volume.uuid());
+    var details = target.reader().monitoring().details(volume.uuid());
     Long shared = mapped == null || exclusive == null ? null : Math.max(0, mapped - exclusive);
     fields.put("sharedBytes", details.getOrDefault("sharedBytes", shared));
     details.forEach(fields::putIfAbsent);
@@ -466,7 +466,7 @@ public final class VolumeLister {
     try (var progress = context.progress(ProgressActivity.STEPS)) {
       var counts =
           ExclusiveSizeCache.at(
-              target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
+              target.reader().space().exclusiveBytes(uuids, progress), inventory.takenAt());
       return ExclusiveSizeCache.measureSnapshots(
           counts, target.reader(), inventory, progress, context::warn);
     }

@@ -28,13 +28,13 @@ public final class ServerRequiredSystem extends ForwardingStorageSystem {
   @Override
   public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
       throws StorageException {
-    return served().resume(unfinished, progress);
+    return served().recovery().resume(unfinished, progress);
   }
 
   @Override
   public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
       throws StorageException {
-    return served().undo(unfinished, progress);
+    return served().recovery().undo(unfinished, progress);
   }
 
   private StorageSystem served() throws StorageException {

@@ -182,7 +182,8 @@ public record DoctorService(ServiceContext context) {
     var host = located.setup();
     var configuration = located.configuration();
     var options = target.commandOptions(context.observer().selector());
-    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, options));
+    var diagnosis =
+        host.system().monitoring().diagnose(inventory -> host.advisor(inventory, options));
     var inventory = diagnosis.inventory();
     var ineffective =
         configuration.map(it -> IneffectiveSetting.in(it, List.of(inventory))).orElse(List.of());

@@ -52,7 +52,7 @@ public final class RemoteDriverService {
   /// @throws StorageException if it cannot be read
   /// @throws IOException if the system is not the served pool
   public DriverDetails details(String name, String uuid) throws IOException {
-    return new DriverDetails(system(name).details(uuid));
+    return new DriverDetails(system(name).monitoring().details(uuid));
   }
 
   /// The unmodified extents of a snapshot.
@@ -60,7 +60,7 @@ public final class RemoteDriverService {
   /// @throws StorageException if it cannot be read
   /// @throws IOException if the system is not the served pool
   public UnmodifiedExtents unmodified(String name, String uuid) throws IOException {
-    return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
+    return new UnmodifiedExtents(system(name).data().unmodifiedExtents(uuid));
   }
 
   /// The first mappings in a range of a volume.
@@ -71,7 +71,7 @@ public final class RemoteDriverService {
       throws IOException {
     var page = new VolumeRange(range.offset(), Math.min(range.lengthBytes(), MAPPING_PAGE_BYTES));
     var mappings = new ArrayList<MappedRange>();
-    system(name).mappings(uuid, page, mappings::add);
+    system(name).scrub().mappings(uuid, page, mappings::add);
     return new RemoteDriverMessages.MappingPage(mappings, page.equals(range) ? null : page.end());
   }
 
@@ -84,6 +84,7 @@ public final class RemoteDriverService {
     return new RemoteDriverMessages.ChecksumList(
         scrubMeter(name)
             .meter(system(name))
+            .scrub()
             .checksums(uuid, request.ranges(), request.unitBytes()));
   }
 
@@ -93,7 +94,7 @@ public final class RemoteDriverService {
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.DataRepairResult repair(String name, String uuid, DataRepair repair)
       throws IOException {
-    return new RemoteDriverMessages.DataRepairResult(system(name).repair(uuid, repair));
+    return new RemoteDriverMessages.DataRepairResult(system(name).scrub().repair(uuid, repair));
   }
 
   /// The interrupted plans.
@@ -101,7 +102,7 @@ public final class RemoteDriverService {
   /// @throws StorageException if the journal cannot be read
   /// @throws IOException if the system is not the served pool
   public UnfinishedPlans unfinished(String name) throws IOException {
-    return new UnfinishedPlans(system(name).unfinishedPlans());
+    return new UnfinishedPlans(system(name).recovery().unfinishedPlans());
   }
 
   /// Returns one page of a system's inventory. A page has all pools, and the next volumes by name.
@@ -176,7 +177,9 @@ public final class RemoteDriverService {
     var system = system(name);
 
     var unfinished =
-        system.unfinishedPlans().stream().filter(one -> one.plan().id().equals(id)).findFirst();
+        system.recovery().unfinishedPlans().stream()
+            .filter(one -> one.plan().id().equals(id))
+            .findFirst();
     if (unfinished.isEmpty()) {
       return PlanOutcome.alreadyFinished(id);
     }

@@ -153,7 +153,7 @@ public record SnapshotRestoreService(ServiceContext context) {
     var search =
         new SnapshotInspectionRequest(
             found.snapshot().uuid(), false, candidates, Map.of(), List.of(), null);
-    var existing = found.host().system().inspect(search, progress).found(candidates);
+    var existing = found.host().system().data().inspect(search, progress).found(candidates);
     var resolved = new ArrayList<String>();
     for (var path : paths) {
       resolved.add(path.resolve(mountPoints, existing::contains));

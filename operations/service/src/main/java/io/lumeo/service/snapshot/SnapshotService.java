@@ -125,8 +125,10 @@ public record SnapshotService(ServiceContext context) {
         address.system(),
         (system, names) ->
             ChangedExtent.of(
-                system.delta(
-                    uuid(names, address.path()), since == null ? null : uuid(names, since))));
+                system
+                    .data()
+                    .delta(
+                        uuid(names, address.path()), since == null ? null : uuid(names, since))));
   }
 
   /// At most `limit` of these ranges, from a byte offset on.
@@ -139,11 +141,13 @@ public record SnapshotService(ServiceContext context) {
         address.system(),
         (system, names) ->
             ChangedExtent.of(
-                system.delta(
-                    uuid(names, address.path()),
-                    since == null ? null : uuid(names, since),
-                    offset,
-                    limit)));
+                system
+                    .data()
+                    .delta(
+                        uuid(names, address.path()),
+                        since == null ? null : uuid(names, since),
+                        offset,
+                        limit)));
   }
 
   /// Protects a snapshot from deletion until the holder releases it.

@@ -212,7 +212,7 @@ public record DiskImageService(LocalServiceContext context) {
   private static SortedSet<String> encryptionTags(StorageSystem system, String copy)
       throws StorageException {
     try (var start =
-        system.open(copy, List.of(new VolumeRange(0, BlockDevice.SECTOR_BYTES)), false)) {
+        system.data().open(copy, List.of(new VolumeRange(0, BlockDevice.SECTOR_BYTES)), false)) {
       return LuksHeader.parse(start.read(0, BlockDevice.SECTOR_BYTES))
           .map(header -> VolumeTags.encrypted(header.sizeBytes()))
           .stream()
@@ -243,7 +243,8 @@ public record DiskImageService(LocalServiceContext context) {
     var system = target.host().system();
     var space = new TargetSpaceChecker(system, target.pool());
     long[] checkedBytes = {0};
-    try (var channel = system.open(copy, List.of(new VolumeRange(0, image.sizeBytes())), true)) {
+    try (var channel =
+        system.data().open(copy, List.of(new VolumeRange(0, image.sizeBytes())), true)) {
       RangeChannelDevice.TransferListener listener =
           range -> {
             report(progress, "import", range, image.sizeBytes());
@@ -269,8 +270,9 @@ public record DiskImageService(LocalServiceContext context) {
       RangeChannelDevice.TransferListener listener,
       Function<String, List<String>> arguments)
       throws StorageException {
-    var data = system.delta(snapshot, null).alignedToSectors(sizeBytes).written();
-    try (var channel = system.open(snapshot, List.of(new VolumeRange(0, sizeBytes)), false)) {
+    var data = system.data().delta(snapshot, null).alignedToSectors(sizeBytes).written();
+    try (var channel =
+        system.data().open(snapshot, List.of(new VolumeRange(0, sizeBytes)), false)) {
       qemuImg(new RangeChannelDevice(channel, data, listener), arguments);
     }
     return VolumeRange.totalBytes(data);

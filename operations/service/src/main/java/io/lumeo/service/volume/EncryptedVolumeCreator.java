@@ -69,7 +69,8 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
         if (!options(true).isEmpty()) {
           changes.applyOrThrow(system, new Change.SetVolumeOptions(copy, options(true)));
         }
-        try (var start = system.open(copy, List.of(new VolumeRange(0, header.remaining())), true)) {
+        try (var start =
+            system.data().open(copy, List.of(new VolumeRange(0, header.remaining())), true)) {
           for (int at = 0; at < header.limit(); at += VolumeRangeChannel.MAX_IO_BYTES) {
             start.write(
                 at,

@@ -221,7 +221,8 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public SpaceUsageExplanation explain(VolumeLookup ref) throws IOException {
-    return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
+    return context.read(
+        ref.system(), (system, names) -> system.space().explain(ref.resolve(names).uuid()));
   }
 
   private interface ChangeSetBuilder {

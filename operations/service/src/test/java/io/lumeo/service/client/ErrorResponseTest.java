@@ -36,7 +36,7 @@ class ErrorResponseTest {
   @ParameterizedTest
   @MethodSource("failures")
   void failuresSurviveARoundTrip(StorageException failure, int status) {
-    var problem = ErrorResponse.of((failure));
+    var problem = ErrorResponse.of(failure);
 
     assertThat(problem.status()).isEqualTo(status);
     assertThat(problem.code()).isEqualTo(failure.problem().code());

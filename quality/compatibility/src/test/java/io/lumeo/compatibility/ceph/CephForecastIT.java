@@ -75,7 +75,8 @@ class CephForecastIT {
             VolumeFileSystemInspector.NONE);
     var setup = new ManagedHost(configuration.hosts().getFirst(), system, host);
     var seen =
-        new PollResult.Success(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
+        new PollResult.Success(
+            setup, NOW, system.inventory(), system.monitoring().usage(), Duration.ZERO);
     var pool = seen.inventory().pool("example").orElseThrow();
     var tenant = seen.inventory().pool("example/tenant").orElseThrow();
     var log = new AuditLogLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);

@@ -189,7 +189,7 @@ class OperationsOnCephIT extends OperationsSuite {
 
     @Override
     public boolean holds(String uuid, String name) throws StorageException {
-      fetch(String.valueOf(system.details(uuid).get("rbd")));
+      fetch(String.valueOf(system.monitoring().details(uuid).get("rbd")));
       return ExternalTool.named("debugfs")
           .run("-R", "cat " + name, image())
           .stdout()

@@ -138,7 +138,7 @@ final class SimulatedYear {
     var trash = inventory.volumes().stream().filter(it -> VolumeTags.isInTrash(it.tags()));
     sample("trash", trash.count());
     sample("volumes", (long) inventory.volumes().size());
-    sample("unfinished plans", (long) system.unfinishedPlans().size());
+    sample("unfinished plans", (long) system.recovery().unfinishedPlans().size());
     sample("unfinished runs", (long) agent.runs().inProgress("host").size());
     var tables =
         agent
@@ -333,7 +333,7 @@ final class SimulatedYear {
     agent.time.pass(Duration.ofHours(2));
     round(false);
     assertThat(valid()).hasSizeLessThanOrEqualTo(policy.retention().maxKept(policy.timetable()));
-    assertThat(system.unfinishedPlans()).isEmpty();
+    assertThat(system.recovery().unfinishedPlans()).isEmpty();
     assertThat(agent.runs().inProgress("host")).isEmpty();
     assertThat(agent.recorder().open("host")).isEmpty();
     assertThat(agent.problems().of("host"))

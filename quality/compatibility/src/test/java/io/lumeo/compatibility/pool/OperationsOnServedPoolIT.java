@@ -68,7 +68,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
         new Change.CreateSnapshot(disk.uuid(), "machine-night", null, true, true, new TreeSet<>());
     var snapshot = system.apply(system.plan(change), ProgressMonitor.none()).volumes().getFirst();
     PartitionedDisk.expect(
-        system.inspect(PartitionedDisk.request(snapshot, out), ProgressMonitor.none()), out);
+        system.data().inspect(PartitionedDisk.request(snapshot, out), ProgressMonitor.none()), out);
   }
 
   private record Served(Path dir, LumeoUpProcess lumeo, Path points, Writer writer)

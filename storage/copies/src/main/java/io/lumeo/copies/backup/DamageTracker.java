@@ -201,7 +201,9 @@ final class DamageTracker {
                 new VolumeRange(offset, Math.min(UNIT_BYTES, volume.sizeBytes() - offset)))
             .toList();
     var all =
-        units.isEmpty() ? List.<String>of() : system.checksums(volume.uuid(), units, SECTOR_BYTES);
+        units.isEmpty()
+            ? List.<String>of()
+            : system.scrub().checksums(volume.uuid(), units, SECTOR_BYTES);
     var sectors = new HashMap<Long, List<String>>();
     int first = 0;
     for (var unit : units) {
@@ -259,14 +261,16 @@ final class DamageTracker {
     var offsets =
         units.stream().map(VolumeRange::offset).collect(Collectors.toCollection(TreeSet::new));
     var positions = new HashMap<Long, Long>();
-    system.mappings(
-        volume.uuid(),
-        new VolumeRange(offsets.first(), units.getLast().end() - offsets.first()),
-        mapped ->
-            offsets
-                .subSet(mapped.offset(), mapped.end())
-                .forEach(offset ->
-                    positions.put(offset, mapped.dataOffset() + offset - mapped.offset())));
+    system
+        .scrub()
+        .mappings(
+            volume.uuid(),
+            new VolumeRange(offsets.first(), units.getLast().end() - offsets.first()),
+            mapped ->
+                offsets
+                    .subSet(mapped.offset(), mapped.end())
+                    .forEach(offset ->
+                        positions.put(offset, mapped.dataOffset() + offset - mapped.offset())));
     return positions;
   }
 

@@ -117,14 +117,17 @@ record LostRangeRefiller(
       }
       var data = image.read(part);
       var _ =
-          system.repair(
-              volume.uuid(),
-              new DataRepair(
-                  part.offset(),
-                  DataChecksums.UNMAPPED,
-                  Base64.getEncoder().encodeToString(data),
-                  false));
-      var checksums = system.checksums(volume.uuid(), List.of(part), (int) blockBytes).iterator();
+          system
+              .scrub()
+              .repair(
+                  volume.uuid(),
+                  new DataRepair(
+                      part.offset(),
+                      DataChecksums.UNMAPPED,
+                      Base64.getEncoder().encodeToString(data),
+                      false));
+      var checksums =
+          system.scrub().checksums(volume.uuid(), List.of(part), (int) blockBytes).iterator();
       for (var block : DataChecksums.units(List.of(part), (int) blockBytes)) {
         if (!checksums
             .next()

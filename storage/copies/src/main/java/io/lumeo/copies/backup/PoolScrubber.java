@@ -149,21 +149,23 @@ public final class PoolScrubber {
     for (var volume : scrubber.tracker.volumes()) {
       try {
         var units = new BitSet();
-        system.mappings(
-            volume.uuid(),
-            new VolumeRange(0, Math.clamp(volume.sizeBytes(), 1, ImageLayout.MAX_SIZE_BYTES)),
-            mapped -> {
-              for (long at = mapped.offset();
-                  at < Math.min(mapped.end(), volume.sizeBytes());
-                  at += UNIT_BYTES) {
-                int unit =
-                    Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES);
-                if (!read.get(unit)) {
-                  read.set(unit);
-                  units.set(Math.toIntExact(at / UNIT_BYTES));
-                }
-              }
-            });
+        system
+            .scrub()
+            .mappings(
+                volume.uuid(),
+                new VolumeRange(0, Math.clamp(volume.sizeBytes(), 1, ImageLayout.MAX_SIZE_BYTES)),
+                mapped -> {
+                  for (long at = mapped.offset();
+                      at < Math.min(mapped.end(), volume.sizeBytes());
+                      at += UNIT_BYTES) {
+                    int unit =
+                        Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES);
+                    if (!read.get(unit)) {
+                      read.set(unit);
+                      units.set(Math.toIntExact(at / UNIT_BYTES));
+                    }
+                  }
+                });
         var batches =
             units.stream()
                 .mapToObj(unit -> new VolumeRange((long) unit * UNIT_BYTES, UNIT_BYTES))
@@ -273,18 +275,20 @@ public final class PoolScrubber {
   private void forEachUnit(Volume snapshot, BackupImage image, UnitVisitor visitor)
       throws StorageException {
     var layout = image.layout();
-    system.mappings(
-        snapshot.uuid(),
-        new VolumeRange(0, layout.sizeBytes()),
-        mapped -> {
-          for (long at = mapped.offset();
-              at < Math.min(mapped.end(), layout.sizeBytes());
-              at += UNIT_BYTES) {
-            visitor.visit(
-                layout.slotAt(at),
-                Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES));
-          }
-        });
+    system
+        .scrub()
+        .mappings(
+            snapshot.uuid(),
+            new VolumeRange(0, layout.sizeBytes()),
+            mapped -> {
+              for (long at = mapped.offset();
+                  at < Math.min(mapped.end(), layout.sizeBytes());
+                  at += UNIT_BYTES) {
+                visitor.visit(
+                    layout.slotAt(at),
+                    Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES));
+              }
+            });
   }
 
   /// The snapshot in which the damage was found may be gone, so this tries every backup of the

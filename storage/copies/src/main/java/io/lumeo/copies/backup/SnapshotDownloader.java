@@ -152,7 +152,7 @@ public final class SnapshotDownloader {
     for (var present : relatives) {
       if (pool.supports(StorageCapability.SCRUB)
           && SnapshotScrubber.isComparable(present, backup)) {
-        var slots = layout.slotsOf(target.delta(present.uuid(), null).written());
+        var slots = layout.slotsOf(target.data().delta(present.uuid(), null).written());
         var found = SnapshotScrubber.check(target, present, image, slots, applier, progress);
         found.damaged().forEach(one -> damaged.put(one.uuid(), one.damaged()));
         warnings.addAll(found.warnings());
@@ -282,7 +282,7 @@ public final class SnapshotDownloader {
   ///
   /// @throws StorageException if the target cannot be queried
   public SectorSizes sectorSizes() throws StorageException {
-    return new SectorSizes(image.sectorBytes(), target.sectorBytes(pool.uuid()));
+    return new SectorSizes(image.sectorBytes(), target.data().sectorBytes(pool.uuid()));
   }
 
   private interface Cleanup extends AutoCloseable {
@@ -354,7 +354,7 @@ public final class SnapshotDownloader {
     var dataSlots = image.table().dataSlots();
     var slots =
         differingSlots(
-            ranges -> target.open(partial.uuid(), ranges, true), layout.rangesOf(dataSlots));
+            ranges -> target.data().open(partial.uuid(), ranges, true), layout.rangesOf(dataSlots));
 
     if (VolumeTags.copyBaseIn(partial.tags()).isPresent()) {
       dataSlots.flip(0, layout.slots());
@@ -397,13 +397,14 @@ public final class SnapshotDownloader {
   private BitSet differingSlots(String snapshot, long sizeBytes) throws StorageException {
     var mapped =
         target
+            .data()
             .delta(snapshot, null)
             .alignedToSectors(Math.min(sizeBytes, layout.sizeBytes()))
             .written();
     var slots = layout.slotsOf(damaged.getOrDefault(snapshot, List.of()));
     slots.or(
         differingSlots(
-            ranges -> target.open(snapshot, ranges, false),
+            ranges -> target.data().open(snapshot, ranges, false),
             VolumeRange.subtract(mapped, layout.rangesOf(slots))));
     return slots;
   }
@@ -437,7 +438,7 @@ public final class SnapshotDownloader {
 
   private void zero(String copy, List<VolumeRange> ranges) throws StorageException {
     for (var batch : VolumeRange.batches(ranges)) {
-      try (var channel = target.open(copy, batch, true)) {
+      try (var channel = target.data().open(copy, batch, true)) {
         channel.zero();
       }
     }
@@ -486,7 +487,7 @@ public final class SnapshotDownloader {
     }
 
     var emptied = new ArrayList<VolumeRange>();
-    try (var channel = target.open(copy, batch, true);
+    try (var channel = target.data().open(copy, batch, true);
         var downloads =
             TaskPipeline.forTransfer(
                 Math.min(IN_FLIGHT_BYTES / layout.blobBytes(), 32), progress)) {

@@ -181,7 +181,8 @@ final class SnapshotScrubber {
       throws StorageException {
     var units = DataChecksums.units(ranges, READ_BYTES);
     var checksums =
-        throttled(ranges, () -> system.checksums(volume.uuid(), ranges, READ_BYTES)).iterator();
+        throttled(ranges, () -> system.scrub().checksums(volume.uuid(), ranges, READ_BYTES))
+            .iterator();
     var blocks = new ArrayList<DamagedBlock>();
     for (var unit : units) {
       if (checksums.next().equals(DataChecksums.UNREADABLE)) {
@@ -214,7 +215,9 @@ final class SnapshotScrubber {
       }
       var ranges = layout.rangesOf(batch);
       var checksums =
-          throttled(ranges, () -> system.checksums(snapshot.uuid(), ranges, layout.blobBytes()))
+          throttled(
+                  ranges,
+                  () -> system.scrub().checksums(snapshot.uuid(), ranges, layout.blobBytes()))
               .iterator();
       for (int slot : batch.stream().toArray()) {
         var actual = checksums.next();
@@ -259,12 +262,12 @@ final class SnapshotScrubber {
   /// was made writable.
   static List<VolumeRange> possiblyWritten(StorageSystem system, String snapshot, BackupImage image)
       throws StorageException {
-    var unmodified = system.unmodifiedExtents(snapshot);
+    var unmodified = system.data().unmodifiedExtents(snapshot);
     boolean lostNoData =
         Objects.equals(image.metadata().unmodifiedBytes(), VolumeRange.totalBytes(unmodified));
     return VolumeRange.subtract(
         lostNoData
-            ? system.delta(snapshot, null).written()
+            ? system.data().delta(snapshot, null).written()
             : List.of(new VolumeRange(0, image.layout().sizeBytes())),
         unmodified);
   }
@@ -363,13 +366,15 @@ final class SnapshotScrubber {
       throws StorageException {
     try {
       var _ =
-          system.repair(
-              volume.uuid(),
-              new DataRepair(
-                  mark.range().offset(),
-                  mark.damaged(),
-                  Base64.getEncoder().encodeToString(data),
-                  evenIfWritten));
+          system
+              .scrub()
+              .repair(
+                  volume.uuid(),
+                  new DataRepair(
+                      mark.range().offset(),
+                      mark.damaged(),
+                      Base64.getEncoder().encodeToString(data),
+                      evenIfWritten));
     } catch (StorageException.CommandFailed | StorageException.Refused failure) {
       errors.add(failure.getMessage());
     }

@@ -165,7 +165,7 @@ public final class SnapshotUploader {
       var table = plan.table();
       long readBytes = VolumeRange.totalBytes(plan.toRead());
       SlotReader.read(
-          ranges -> source.open(snapshot.uuid(), ranges, false),
+          ranges -> source.data().open(snapshot.uuid(), ranges, false),
           plan.toRead(),
           table.layout(),
           done -> progress.report("back up", done, readBytes),
@@ -201,8 +201,8 @@ public final class SnapshotUploader {
 
     firstLayout.requireHeap();
     var mapped =
-        source.delta(snapshot.uuid(), null).alignedToSectors(snapshot.sizeBytes()).written();
-    var unmodified = source.unmodifiedExtents(snapshot.uuid());
+        source.data().delta(snapshot.uuid(), null).alignedToSectors(snapshot.sizeBytes()).written();
+    var unmodified = source.data().unmodifiedExtents(snapshot.uuid());
     var unmodifiedBytes =
         VolumeRange.subtract(mapped, unmodified).isEmpty()
             ? Long.valueOf(VolumeRange.totalBytes(unmodified))
@@ -243,7 +243,8 @@ public final class SnapshotUploader {
     var slots =
         base.layout()
             .slotsOf(
-                VolumeRange.intersect(plan.toRead(), source.delta(older.uuid(), null).written()));
+                VolumeRange.intersect(
+                    plan.toRead(), source.data().delta(older.uuid(), null).written()));
     var found = SnapshotScrubber.check(source, older, base, slots, applier, progress);
     for (var volume : found.damaged()) {
       if (volume.uuid().equals(snapshot.uuid())) {
@@ -302,7 +303,7 @@ public final class SnapshotUploader {
     var uuid = base.backup().snapshotUuid();
     var changed = new BitSet();
     if (!uuid.equals(snapshot.uuid())) {
-      var delta = source.delta(snapshot.uuid(), uuid);
+      var delta = source.data().delta(snapshot.uuid(), uuid);
       changed.or(layout.slotsOf(delta.written()));
       changed.or(layout.slotsOf(delta.emptied()));
     }

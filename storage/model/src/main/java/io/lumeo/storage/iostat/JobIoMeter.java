@@ -89,13 +89,13 @@ public final class JobIoMeter implements AutoCloseable {
     @Override
     public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
         throws StorageException {
-      return new MeteredChannel(system.open(volume, extents, writable));
+      return new MeteredChannel(system.data().open(volume, extents, writable));
     }
 
     @Override
     public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
         throws StorageException {
-      return system.checksums(volume, ranges, unitBytes, JobIoMeter.this::addRead);
+      return system.scrub().checksums(volume, ranges, unitBytes, JobIoMeter.this::addRead);
     }
   }
 

@@ -261,7 +261,7 @@ public sealed interface Change {
   }
 
   /// Creates the target volume for a snapshot from another system. It is written through
-  /// [io.lumeo.storage.StorageSystem#open], and is [incomplete][IncompleteCopyValidator] until
+  /// [io.lumeo.storage.VolumeDataAccess#open], and is [incomplete][IncompleteCopyValidator] until
   /// [CompleteCopy].
   ///
   /// @param pool the UUID of the target thin pool or Lumeo pool

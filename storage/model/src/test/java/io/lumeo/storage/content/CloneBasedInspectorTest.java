@@ -9,7 +9,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryTest;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
@@ -18,7 +18,6 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PoolLockManager;
-import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -128,23 +127,7 @@ class CloneBasedInspectorTest {
     }
 
     @Override
-    public List<UsageSample> usage() {
-      return List.of();
-    }
-
-    @Override
-    public List<UnfinishedPlan> unfinishedPlans() {
-      return List.of();
-    }
-
-    @Override
-    public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) {
-      throw new AssertionError();
-    }
-
-    @Override
-    public SnapshotInspectionReport inspect(
-        SnapshotInspectionRequest request, ProgressMonitor progress) {
+    public SystemMonitoring monitoring() {
       throw new AssertionError();
     }
   }
