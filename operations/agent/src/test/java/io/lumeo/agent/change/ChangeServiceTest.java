@@ -3,6 +3,7 @@ package io.lumeo.agent.change;
 import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.InstrumentedCommandRunner;
@@ -14,6 +15,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -423,7 +426,14 @@ class ChangeServiceTest {
     var crashing = failingToApply(InjectedFault.HANGS);
     attempt(crashing, snapshot("one"));
 
-    var unwilling = failingTo("resume", system);
+    var unwilling =
+        new ForwardingStorageSystem(system) {
+          @Override
+          public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+              throws StorageException {
+            throw new StorageException.Busy("somebody else is at it");
+          }
+        };
     assertThat(recovery(unwilling).recover()).isFalse();
     assertThat(fixture.problems().of("host"))
         .singleElement()
@@ -473,13 +483,14 @@ class ChangeServiceTest {
     var begun = new ArrayBlockingQueue<Plan>(1);
     var seen = new CountDownLatch(1);
     var slow =
-        instead(
-            "apply",
-            arguments -> {
-              begun.add((Plan) arguments[0]);
-              seen.await();
-              return system.apply((Plan) arguments[0], ProgressMonitor.none());
-            });
+        new ForwardingStorageSystem(system) {
+          @Override
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
+            begun.add(plan);
+            await().until(() -> seen.getCount() == 0);
+            return super.apply(plan, progress);
+          }
+        };
     var working =
         Thread.ofVirtual()
             .start(() -> {
@@ -491,32 +502,23 @@ class ChangeServiceTest {
             });
     var plan = begun.take();
     var looking =
-        instead(
-            "unfinishedPlans",
-            _ -> {
-              seen.countDown();
-              working.join();
-              return List.of(new UnfinishedPlan(plan, fixture.time.instant(), 0));
-            });
+        new ForwardingStorageSystem(system) {
+          @Override
+          public List<UnfinishedPlan> unfinishedPlans() {
+            seen.countDown();
+            await().until(() -> !working.isAlive());
+            return List.of(new UnfinishedPlan(plan, fixture.time.instant(), 0));
+          }
+
+          @Override
+          public List<UnfinishedPlan> unfinishedPlans(Inventory inventory) {
+            return unfinishedPlans();
+          }
+        };
     var recovery = new InterruptedPlanRecovery(AgentFixture.host(looking), fixture.state());
 
     assertThat(recovery.recover()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
-  }
-
-  private interface Answer {
-    Object to(Object[] arguments) throws Exception;
-  }
-
-  private StorageSystem instead(String method, Answer answer) {
-    return (StorageSystem)
-        Proxy.newProxyInstance(
-            ChangeServiceTest.class.getClassLoader(),
-            new Class<?>[] {StorageSystem.class},
-            (_, called, arguments) ->
-                called.getName().equals(method)
-                    ? answer.to(arguments)
-                    : called.invoke(system, arguments));
   }
 
   private void holds(ProcessIdentity holder) {
@@ -528,23 +530,6 @@ class ChangeServiceTest {
                 "UPDATE ledger_holder SET process = ?, started = ?",
                 holder.id(),
                 holder.startTicks()));
-  }
-
-  private static StorageSystem failingTo(String method, StorageSystem system) {
-    return (StorageSystem)
-        Proxy.newProxyInstance(
-            ChangeServiceTest.class.getClassLoader(),
-            new Class<?>[] {StorageSystem.class},
-            (_, called, arguments) -> {
-              if (called.getName().equals(method)) {
-                throw new StorageException.Busy("somebody else is at it");
-              }
-              try {
-                return called.invoke(system, arguments);
-              } catch (java.lang.reflect.InvocationTargetException e) {
-                throw e.getCause();
-              }
-            });
   }
 
   private boolean settle() throws Exception {
