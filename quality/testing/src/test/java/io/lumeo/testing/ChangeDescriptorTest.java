@@ -1,4 +1,4 @@
-package io.lumeo.storage.plan;
+package io.lumeo.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.testing.RecordSamples;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.DriverCapabilities;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
