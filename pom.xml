@@ -90,6 +90,7 @@
 
     <!-- Libraries -->
     <jspecify.version>1.0.1</jspecify.version>
+    <record-builder.version>52</record-builder.version>
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>3.3.0</jackson.version>
     <helidon.version>4.5.0</helidon.version>
@@ -184,6 +185,11 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.soabase.record-builder</groupId>
+        <artifactId>record-builder-core</artifactId>
+        <version>${record-builder.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -659,6 +665,11 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>io.soabase.record-builder</groupId>
+      <artifactId>record-builder-core</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -719,6 +730,27 @@
             </compilerArgs>
           </configuration>
           <executions>
+            <execution>
+              <id>default-compile</id>
+              <configuration>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>io.soabase.record-builder</groupId>
+                    <artifactId>record-builder-processor</artifactId>
+                    <version>${record-builder.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+                <compilerArgs combine.children="append">
+                  <!-- The default suffix would give Plan a second PlanBuilder. -->
+                  <arg>-Asuffix=RecordBuilder</arg>
+                  <arg>-AenableGetters=false</arg>
+                  <arg>-AaddStaticBuilder=false</arg>
+                  <!-- A component that is not @Nullable must be set. -->
+                  <arg>-AinterpretNotNulls=true</arg>
+                  <arg>-AdefaultNotNull=true</arg>
+                </compilerArgs>
+              </configuration>
+            </execution>
             <execution>
               <id>default-testCompile</id>
               <configuration>
@@ -781,7 +813,7 @@
               <id>default-cli</id>
               <configuration>
                 <dataFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</dataFile>
-                <excludes>io/lumeo/grpc/generated/**</excludes>
+                <excludes>io/lumeo/grpc/generated/**,**/*RecordBuilder*</excludes>
                 <formats>CSV,HTML</formats>
               </configuration>
             </execution>

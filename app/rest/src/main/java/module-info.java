@@ -15,6 +15,8 @@ module io.lumeo.rest {
   requires java.sql;
   requires jdk.jfr;
   requires org.slf4j;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.rest;

@@ -14,6 +14,8 @@ module io.lumeo.server {
   requires io.lumeo.plugins;
   requires io.lumeo.cluster.node;
   requires transitive org.slf4j;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.server;

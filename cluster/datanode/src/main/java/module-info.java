@@ -5,6 +5,8 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.cluster.datanode {
   requires transitive io.lumeo.cluster.store;
   requires io.lumeo.cluster.erasure;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.datanode;

@@ -5,6 +5,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cluster.metadata {
   requires transitive io.lumeo.cluster.protocol;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.metadata;

@@ -17,6 +17,8 @@ module io.lumeo.cluster.node {
   requires io.prometheus.metrics.model;
   requires io.prometheus.metrics.config;
   requires io.prometheus.writer.text;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.node;

@@ -6,6 +6,8 @@ module io.lumeo.ceph {
   requires transitive io.lumeo.commands;
   requires transitive io.lumeo.storage;
   requires io.lumeo.filesystem;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.ceph;

@@ -8,6 +8,8 @@ module io.lumeo.lvm {
   requires transitive io.lumeo.filesystem;
   requires io.lumeo.helper;
   requires tools.jackson.core;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.lvm;

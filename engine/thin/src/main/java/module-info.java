@@ -5,6 +5,8 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.thin {
   requires transitive io.lumeo.block;
   requires io.lumeo.persistentdata;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.thin;

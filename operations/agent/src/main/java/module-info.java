@@ -18,6 +18,8 @@ module io.lumeo.agent {
   requires transitive io.lumeo.filesystem;
   requires io.lumeo.http;
   requires jdk.unsupported;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.agent;

@@ -12,6 +12,8 @@ module io.lumeo.alerts {
   requires java.sql;
   requires re2j;
   requires transitive io.lumeo.http;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.alerts;

@@ -6,6 +6,8 @@ module io.lumeo.audit {
   requires transitive io.lumeo.state;
   requires io.lumeo.storage;
   requires java.sql;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.audit;

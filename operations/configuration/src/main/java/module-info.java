@@ -9,6 +9,8 @@ module io.lumeo.configuration {
   requires org.snakeyaml.engine;
   requires java.sql;
   requires io.github.javadiffutils;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.configuration;

@@ -10,6 +10,8 @@ module io.lumeo.host {
   requires io.lumeo.http;
   requires io.lumeo.thin;
   requires jdk.net;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.host;

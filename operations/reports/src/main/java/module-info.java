@@ -6,6 +6,8 @@ module io.lumeo.reports {
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.alerts;
   requires io.lumeo.policies;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.reports;

@@ -6,6 +6,8 @@ module io.lumeo.storage {
   requires transitive io.lumeo.block;
   requires transitive io.lumeo.problem;
   requires transitive io.lumeo.common;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.storage;

@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.http.ErrorResponse;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param problem the error, or null
 /// @param result the response body of the request, or null
 /// @param waiting why a running task is held up, such as a request that it retries; or null
+@RecordBuilder
 public record TaskView(
     String id,
     String title,
@@ -29,7 +31,8 @@ public record TaskView(
     @Nullable String plan,
     @Nullable ErrorResponse problem,
     @Nullable Object result,
-    @Nullable String waiting) {
+    @Nullable String waiting)
+    implements TaskViewRecordBuilder.With {
   /// The state of a task.
   public enum State {
     RUNNING,
@@ -39,39 +42,12 @@ public record TaskView(
   }
 
   TaskView withProgress(long nowDone, long nowTotal) {
-    return new TaskView(
-        id,
-        title,
-        verb,
-        object,
-        state,
-        nowDone,
-        nowTotal,
-        startedAt,
-        endedAt,
-        by,
-        plan,
-        problem,
-        result,
-        nowDone == done ? waiting : null);
+    return with().done(nowDone).total(nowTotal).waiting(nowDone == done ? waiting : null).build();
   }
 
   /// Returns a copy that has ended.
   public TaskView withOutcome(
       State end, Instant at, @Nullable ErrorResponse error, @Nullable Object value) {
-    return new TaskView(
-        id, title, verb, object, end, done, total, startedAt, at, by, plan, error, value, null);
-  }
-
-  TaskView withPlan(@Nullable String plan) {
-    return new TaskView(
-        id, title, verb, object, state, done, total, startedAt, endedAt, by, plan, problem, result,
-        waiting);
-  }
-
-  TaskView withWaiting(@Nullable String waiting) {
-    return new TaskView(
-        id, title, verb, object, state, done, total, startedAt, endedAt, by, plan, problem, result,
-        waiting);
+    return with().state(end).endedAt(at).problem(error).result(value).waiting(null).build();
   }
 }

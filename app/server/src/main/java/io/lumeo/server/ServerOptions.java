@@ -8,6 +8,7 @@ import io.lumeo.host.PoolReference;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 /// @param rest the REST listen address; port 0 selects a free port
 /// @param isConfigured whether errors should name configuration keys instead of command-line
 ///   options
+@RecordBuilder
 public record ServerOptions(
     Path directory,
     PoolFiles files,
@@ -32,7 +34,8 @@ public record ServerOptions(
     long firstVolumeBytes,
     NbdListeners nbd,
     InetSocketAddress rest,
-    boolean isConfigured) {
+    boolean isConfigured)
+    implements ServerOptionsRecordBuilder.With {
   static final String NBD_ADDRESS = "127.0.0.1:10809";
   static final String REST_ADDRESS = "127.0.0.1:9000";
   public static final String FIRST_VOLUME = "vol0";
@@ -90,15 +93,11 @@ public record ServerOptions(
             : PoolReference.relocate(
                 nbd.socket().toAbsolutePath().normalize(), directory.toRealPath(), target);
     var moved =
-        new ServerOptions(
-            target,
-            PoolFiles.in(target),
-            format,
-            firstVolume,
-            firstVolumeBytes,
-            new NbdListeners(socket, nbd.address(), nbd.names()),
-            rest,
-            isConfigured);
+        with()
+            .directory(target)
+            .files(PoolFiles.in(target))
+            .nbd(new NbdListeners(socket, nbd.address(), nbd.names()))
+            .build();
     moved.check();
     return moved;
   }

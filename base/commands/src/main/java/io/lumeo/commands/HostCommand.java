@@ -2,6 +2,7 @@ package io.lumeo.commands;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// @param environment variables in addition to the defaults of [CommandRunner]
 /// @param binary whether stdout is binary rather than text
 /// @param streams channels for large input or output
+@RecordBuilder
 public record HostCommand(
     List<String> arguments,
     Duration timeout,
@@ -33,7 +35,8 @@ public record HostCommand(
     @Nullable ByteBuffer input,
     Map<String, String> environment,
     boolean binary,
-    Streams streams) {
+    Streams streams)
+    implements HostCommandRecordBuilder.With {
 
   /// Channels for large data.
   ///
@@ -102,16 +105,9 @@ public record HostCommand(
     return of(all);
   }
 
-  /// A copy with another timeout.
-  public HostCommand withTimeout(Duration newTimeout) {
-    return new HostCommand(
-        arguments, newTimeout, outputLimitBytes, input, environment, binary, streams);
-  }
-
   /// A copy with another limit for each output stream.
   public HostCommand withOutputLimit(int newOutputLimitBytes) {
-    return new HostCommand(
-        arguments, timeout, newOutputLimitBytes, input, environment, binary, streams);
+    return withOutputLimitBytes(newOutputLimitBytes);
   }
 
   /// A copy that gets `text` on stdin, in UTF-8.
@@ -119,22 +115,16 @@ public record HostCommand(
     return withInput(ByteBuffer.wrap(text.getBytes(UTF_8)));
   }
 
-  /// A copy that gets these bytes on stdin. The caller must not modify them afterwards.
-  public HostCommand withInput(ByteBuffer bytes) {
-    return new HostCommand(
-        arguments, timeout, outputLimitBytes, bytes, environment, binary, streams);
-  }
-
   /// A copy with an additional environment variable.
   public HostCommand with(String variable, String value) {
     var more = new TreeMap<>(environment);
     more.put(variable, value);
-    return new HostCommand(arguments, timeout, outputLimitBytes, input, more, binary, streams);
+    return withEnvironment(more);
   }
 
   /// A copy with binary output: each byte becomes one character, U+0000 to U+00FF.
   public HostCommand withBinaryOutput() {
-    return new HostCommand(arguments, timeout, outputLimitBytes, input, environment, true, streams);
+    return withBinary(true);
   }
 
   /// A copy that streams all of `source` to stdin.
@@ -148,8 +138,7 @@ public record HostCommand(
   }
 
   private HostCommand with(Streams newStreams) {
-    return new HostCommand(
-        arguments, timeout, outputLimitBytes, input, environment, binary, newStreams);
+    return withStreams(newStreams);
   }
 
   /// The complete environment: the defaults and the command's own variables.

@@ -1,6 +1,7 @@
 package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param locked whether a client, such as a writer, holds a lock on it
 /// @param inRbdTrash whether it was moved by `rbd trash mv`
 /// @param dataPool null if unknown, or if the data is in the image's own pool
+@RecordBuilder
 record RbdImage(
     String id,
     String name,
@@ -22,7 +24,8 @@ record RbdImage(
     boolean locked,
     boolean inRbdTrash,
     List<RbdSnapshot> snapshots,
-    OsdMap.@Nullable RadosPool dataPool) {
+    OsdMap.@Nullable RadosPool dataPool)
+    implements RbdImageRecordBuilder.With {
   /// @param id increases with creation time
   record RbdSnapshot(long id, String name, long sizeBytes, boolean isProtected) {}
 
@@ -88,10 +91,6 @@ record RbdImage(
         false,
         snapshots,
         map.pool(info.at("data_pool").textOr("")).orElse(null));
-  }
-
-  RbdImage withDataPool(OsdMap.@Nullable RadosPool pool) {
-    return new RbdImage(id, name, sizeBytes, parent, locked, inRbdTrash, snapshots, pool);
   }
 
   private static String parent(CephJsonValue parent) throws StorageException {

@@ -438,15 +438,7 @@ public final class SimulatedHost implements CommandRunner {
                         "^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", CommandAllowlist.BACKUP_DIRECTORY)
                     .replace("/run/lumeo/inspect", CommandAllowlist.INSPECTION_DIRECTORY))
             .toList();
-    var helped =
-        new HostCommand(
-            argv,
-            command.timeout(),
-            command.outputLimitBytes(),
-            command.input(),
-            command.environment(),
-            command.binary(),
-            command.streams());
+    var helped = command.withArguments(argv);
     var program = argv.getFirst();
     boolean isOwn =
         program.startsWith("/")

@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param commitPeriod how long a metadata change may stay uncommitted without a flush; 1 to 300
 ///   seconds
 /// @param reserveSpace whether the whole data file stays allocated on its disk
+@RecordBuilder
 public record PoolOptions(
     long lowWaterBlocks,
     boolean zeroNewBlocks,
@@ -29,7 +31,8 @@ public record PoolOptions(
     @Nullable AutoExtendConfig autoExtension,
     long metadataCacheBytes,
     Duration commitPeriod,
-    boolean reserveSpace) {
+    boolean reserveSpace)
+    implements PoolOptionsRecordBuilder.With {
   private static final long MAX_COMMIT_PERIOD_SECONDS = 300;
 
   /// The kernel's defaults: zeroing on, discards passed down, queue for 60 seconds when space is
@@ -65,145 +68,5 @@ public record PoolOptions(
   /// Returns whether freed blocks are discarded on the data device.
   public boolean punchesFreedBlocks() {
     return discard == DiscardMode.PASSDOWN && !reserveSpace;
-  }
-
-  public PoolOptions withLowWaterBlocks(long blocks) {
-    return new PoolOptions(
-        blocks,
-        zeroNewBlocks,
-        discard,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        autoExtension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withZeroNewBlocks(boolean zero) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zero,
-        discard,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        autoExtension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withDiscard(DiscardMode mode) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        mode,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        autoExtension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withReadOnly(boolean only) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        discard,
-        only,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        autoExtension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withErrorIfNoSpace(boolean error) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        discard,
-        readOnly,
-        error,
-        noSpaceTimeout,
-        autoExtension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withNoSpaceTimeout(Duration timeout) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        discard,
-        readOnly,
-        errorIfNoSpace,
-        timeout,
-        autoExtension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withAutoExtension(@Nullable AutoExtendConfig extension) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        discard,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        extension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withCommitPeriod(Duration period) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        discard,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        autoExtension,
-        metadataCacheBytes,
-        period,
-        reserveSpace);
-  }
-
-  public PoolOptions withMetadataCacheBytes(long bytes) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        discard,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        autoExtension,
-        bytes,
-        commitPeriod,
-        reserveSpace);
-  }
-
-  public PoolOptions withReserveSpace(boolean reserveSpace) {
-    return new PoolOptions(
-        lowWaterBlocks,
-        zeroNewBlocks,
-        discard,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeout,
-        autoExtension,
-        metadataCacheBytes,
-        commitPeriod,
-        reserveSpace);
   }
 }

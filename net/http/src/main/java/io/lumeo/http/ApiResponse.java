@@ -2,6 +2,7 @@ package io.lumeo.http;
 
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -16,12 +17,10 @@ import org.jspecify.annotations.Nullable;
 /// @param content the body
 /// @param recordable the version of the body that may be stored, in the audit log and for retried
 ///   requests
+@RecordBuilder
 public record ApiResponse(
-    int status,
-    String mediaType,
-    Content content,
-    Content recordable,
-    Map<String, String> headers) {
+    int status, String mediaType, Content content, Content recordable, Map<String, String> headers)
+    implements ApiResponseRecordBuilder.With {
   /// A response body.
   public sealed interface Content {}
 
@@ -94,13 +93,8 @@ public record ApiResponse(
   /// Decorates the source of a streamed body. Other responses are returned unchanged.
   public ApiResponse mapSource(UnaryOperator<BodyWriter> decorator) {
     return content instanceof StreamingBody(var source)
-        ? new ApiResponse(
-            status, mediaType, new StreamingBody(decorator.apply(source)), recordable, headers)
+        ? withContent(new StreamingBody(decorator.apply(source)))
         : this;
-  }
-
-  public ApiResponse withStatus(int other) {
-    return new ApiResponse(other, mediaType, content, recordable, headers);
   }
 
   /// Forbids content sniffing, and caching unless the response has its own `Cache-Control`.
@@ -113,13 +107,12 @@ public record ApiResponse(
   public ApiResponse withHeader(String name, String value) {
     var all = new HashMap<>(headers);
     all.put(name, value);
-    return new ApiResponse(status, mediaType, content, recordable, all);
+    return withHeaders(all);
   }
 
   /// Returns a copy for which `value` is stored instead of the body, which contains a secret.
   public ApiResponse withRecordable(Object value) {
-    return new ApiResponse(
-        status, mediaType, content, new BufferedBody(Json.write(value)), headers);
+    return withRecordable(new BufferedBody(Json.write(value)));
   }
 
   /// The response for a failure.

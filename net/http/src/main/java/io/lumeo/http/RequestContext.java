@@ -3,6 +3,7 @@ package io.lumeo.http;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// @param body the request body; empty if there is none
 /// @param progress receives the progress of long operations
 /// @param isRecorded see [#markRecorded]
+@RecordBuilder
 public record RequestContext(
     CallerIdentity caller,
     String target,
@@ -30,7 +32,8 @@ public record RequestContext(
     Headers headers,
     Body body,
     ProgressListener progress,
-    AtomicBoolean isRecorded) {
+    AtomicBoolean isRecorded)
+    implements RequestContextRecordBuilder.With {
   /// A call without headers or body, with which the server invokes one of its own handlers.
   public static RequestContext internal(
       CallerIdentity caller, Map<String, String> path, Map<String, String> query) {
@@ -65,11 +68,6 @@ public record RequestContext(
   @FunctionalInterface
   public interface Headers {
     Optional<String> find(String name);
-  }
-
-  /// Returns a copy with a different progress listener.
-  public RequestContext withProgress(ProgressListener listener) {
-    return new RequestContext(caller, target, path, query, headers, body, listener, isRecorded);
   }
 
   /// Sets whether `ChangeService` records the outcome, so that a failure is not recorded twice.

@@ -1,5 +1,6 @@
 package io.lumeo.nbd;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 
 /// The resource limits that protect an NBD server and its clients from any single client.
@@ -17,6 +18,7 @@ import java.time.Duration;
 /// @param bytes like `bytesPerConnection`, for all connections together
 /// @param stall the timeout for a client that stops sending a payload or reading replies
 /// @param shutdown how long a closing server waits for in-flight requests
+@RecordBuilder
 public record NbdLimits(
     int connections,
     int connectionsPerAddress,
@@ -27,7 +29,8 @@ public record NbdLimits(
     int bytesPerConnection,
     long bytes,
     Duration stall,
-    Duration shutdown) {
+    Duration shutdown)
+    implements NbdLimitsRecordBuilder.With {
 
   /// Defaults for a server with many clients: 32 MiB requests, 128 MiB in flight.
   public static final NbdLimits DEFAULT =
@@ -66,89 +69,17 @@ public record NbdLimits(
 
   /// Returns a copy with different connection limits: per listener and per client address.
   public NbdLimits withConnections(int count, int perAddress) {
-    return new NbdLimits(
-        count,
-        perAddress,
-        handshake,
-        optionBytes,
-        payloadBytes,
-        requestsPerConnection,
-        bytesPerConnection,
-        bytes,
-        stall,
-        shutdown);
-  }
-
-  public NbdLimits withHandshake(Duration timeout) {
-    return new NbdLimits(
-        connections,
-        connectionsPerAddress,
-        timeout,
-        optionBytes,
-        payloadBytes,
-        requestsPerConnection,
-        bytesPerConnection,
-        bytes,
-        stall,
-        shutdown);
-  }
-
-  public NbdLimits withPayloadBytes(int count) {
-    return new NbdLimits(
-        connections,
-        connectionsPerAddress,
-        handshake,
-        optionBytes,
-        count,
-        requestsPerConnection,
-        bytesPerConnection,
-        bytes,
-        stall,
-        shutdown);
+    return with().connections(count).connectionsPerAddress(perAddress).build();
   }
 
   /// Returns a copy with different in-flight limits: requests and bytes per connection, and total
   /// bytes.
   public NbdLimits withInFlight(int requestsPerConnection, int bytesPerConnection, long bytes) {
-    return new NbdLimits(
-        connections,
-        connectionsPerAddress,
-        handshake,
-        optionBytes,
-        payloadBytes,
-        requestsPerConnection,
-        bytesPerConnection,
-        bytes,
-        stall,
-        shutdown);
-  }
-
-  public NbdLimits withStall(Duration timeout) {
-    return new NbdLimits(
-        connections,
-        connectionsPerAddress,
-        handshake,
-        optionBytes,
-        payloadBytes,
-        requestsPerConnection,
-        bytesPerConnection,
-        bytes,
-        timeout,
-        shutdown);
-  }
-
-  public NbdLimits withShutdown(Duration timeout) {
-    return new NbdLimits(
-        connections,
-        connectionsPerAddress,
-        handshake,
-        optionBytes,
-        payloadBytes,
-        requestsPerConnection,
-        bytesPerConnection,
-        bytes,
-        stall,
-        timeout);
+    return with()
+        .requestsPerConnection(requestsPerConnection)
+        .bytesPerConnection(bytesPerConnection)
+        .bytes(bytes)
+        .build();
   }
 
   private static void require(boolean condition, String rule, Object value) {

@@ -7,6 +7,7 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.state.StateDatabase;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.function.Supplier;
 
 /// The state shared by an agent's parts. All of it is safe for use by several threads.
@@ -14,6 +15,7 @@ import java.util.function.Supplier;
 /// @param database the state file, open for writing
 /// @param changes records in `recorder` and notifies the agent of each applied change
 /// @param configuration the current one
+@RecordBuilder
 public record AgentState(
     StateDatabase database,
     AuditLog audit,
@@ -23,7 +25,8 @@ public record AgentState(
     ProblemStore problems,
     SecretReader secrets,
     TimeSource time,
-    Supplier<Configuration> configuration) {
+    Supplier<Configuration> configuration)
+    implements AgentStateRecordBuilder.With {
 
   /// Returns a copy for manual runs, whose audit entries name the user instead of the schedule.
   ///
@@ -31,7 +34,6 @@ public record AgentState(
   public AgentState requestedBy(String user, boolean isDry) {
     var named = recorder.requestedBy(user);
     var service = changes.recordedIn(named).dryRun(isDry);
-    return new AgentState(
-        database, audit, named, service, runs, problems, secrets, time, configuration);
+    return with().recorder(named).changes(service).build();
   }
 }

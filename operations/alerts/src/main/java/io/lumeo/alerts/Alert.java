@@ -6,6 +6,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param changedAt when `level` last changed
 /// @param firings the recent times at which it started firing, for flap detection
 /// @param announced the last notification that has not been resolved yet, or null
+@RecordBuilder
 public record Alert(
     String rule,
     Problem problem,
@@ -35,7 +37,8 @@ public record Alert(
     @Nullable Instant fallingSince,
     Instant changedAt,
     List<Instant> firings,
-    @Nullable Announcement announced) {
+    @Nullable Announcement announced)
+    implements AlertRecordBuilder.With {
 
   /// The last notification sent for an alert.
   ///
@@ -139,17 +142,10 @@ public record Alert(
 
   /// Returns a copy updated with a new observation.
   Alert withObservation(MetricSample reading) {
-    return new Alert(
-        rule,
-        problem.withSubject(object(), reading.subject()).withDetail(reading.because()),
-        term,
-        reading.value(),
-        level,
-        risingSince,
-        fallingSince,
-        changedAt,
-        firings,
-        announced);
+    return with()
+        .problem(problem.withSubject(object(), reading.subject()).withDetail(reading.because()))
+        .value(reading.value())
+        .build();
   }
 
   Alert withRemedies(String newTerm, List<Remedy> remedies) {
@@ -165,41 +161,26 @@ public record Alert(
   }
 
   Alert withAnnouncement(@Nullable Announcement announcement) {
-    return with(level, risingSince, fallingSince, changedAt, firings, announcement);
+    return withAnnounced(announcement);
   }
 
   /// Returns a copy at a confirmed level.
   Alert at(int newLevel, Instant since, List<Instant> recent) {
-    return with(newLevel, null, null, since, recent, announced);
+    return with()
+        .level(newLevel)
+        .risingSince(null)
+        .fallingSince(null)
+        .changedAt(since)
+        .firings(recent)
+        .build();
   }
 
   /// Returns a copy that waits for a hold time to elapse.
   Alert waiting(@Nullable Instant rising, @Nullable Instant falling, List<Instant> recent) {
-    return with(level, rising, falling, changedAt, recent, announced);
-  }
-
-  private Alert with(
-      int step,
-      @Nullable Instant rising,
-      @Nullable Instant falling,
-      Instant changed,
-      List<Instant> recent,
-      @Nullable Announcement announcement) {
-    return new Alert(
-        rule, problem, term, value, step, rising, falling, changed, recent, announcement);
+    return with().risingSince(rising).fallingSince(falling).firings(recent).build();
   }
 
   private Alert withTermAndProblem(String term, Problem problem) {
-    return new Alert(
-        rule,
-        problem,
-        term,
-        value,
-        level,
-        risingSince,
-        fallingSince,
-        changedAt,
-        firings,
-        announced);
+    return with().problem(problem).term(term).build();
   }
 }

@@ -5,6 +5,7 @@ import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.SortedMap;
 /// @param next advice and read-only commands; `{label}` is substituted with shell quoting.
 ///   Modifying commands are planned instead, see [Alert#remedies]
 /// @param overrides per-object replacements for `steps`, keyed by the full label set
+@RecordBuilder
 public record AlertRule(
     ProblemCode code,
     MetricExpression measure,
@@ -35,7 +37,8 @@ public record AlertRule(
     Duration hold,
     Duration clearAfter,
     List<Remedy> next,
-    Map<SortedMap<String, String>, List<Step>> overrides) {
+    Map<SortedMap<String, String>, List<Step>> overrides)
+    implements AlertRuleRecordBuilder.With {
 
   /// The side of a threshold on which a rule fires.
   public enum Direction {
@@ -136,37 +139,9 @@ public record AlertRule(
     return withSteps(kept);
   }
 
-  /// Returns a copy with the given thresholds.
-  public AlertRule withSteps(List<Step> others) {
-    return new AlertRule(
-        code, measure, direction, others, hysteresis, quantity, hold, clearAfter, next, overrides);
-  }
-
-  /// Returns a copy with the given hold time.
-  public AlertRule withHold(Duration other) {
-    return new AlertRule(
-        code, measure, direction, steps, hysteresis, quantity, other, clearAfter, next, overrides);
-  }
-
-  /// Returns a copy with per-object thresholds.
-  public AlertRule withOverrides(Map<SortedMap<String, String>, List<Step>> others) {
-    return new AlertRule(
-        code, measure, direction, steps, hysteresis, quantity, hold, clearAfter, next, others);
-  }
-
   /// Returns a copy whose built-in next steps use the given command options.
   public AlertRule withCommandOptions(List<String> options) {
-    return new AlertRule(
-        code,
-        measure,
-        direction,
-        steps,
-        hysteresis,
-        quantity,
-        hold,
-        clearAfter,
-        next.stream().map(step -> step.withOptions(options)).toList(),
-        overrides);
+    return withNext(next.stream().map(step -> step.withOptions(options)).toList());
   }
 
   /// Whether the rule is driven by a health check instead of an inventory metric.

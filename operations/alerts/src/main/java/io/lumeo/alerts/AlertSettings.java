@@ -1,6 +1,7 @@
 package io.lumeo.alerts;
 
 import io.lumeo.storage.health.HostShell;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -13,13 +14,15 @@ import org.jspecify.annotations.Nullable;
 /// @param repeatAfter the repeat interval for a firing alert, at least a minute
 /// @param groupFor the minimum interval between messages, at least 0; critical alerts do not wait
 /// @param shells the shell of each host by name; other hosts use the local shell
+@RecordBuilder
 public record AlertSettings(
     List<AlertRule> rules,
     List<Silence> silences,
     Routes routes,
     Duration repeatAfter,
     Duration groupFor,
-    Map<String, HostShell> shells) {
+    Map<String, HostShell> shells)
+    implements AlertSettingsRecordBuilder.With {
 
   /// For hosts whose tools are run on this machine.
   public AlertSettings(
@@ -73,24 +76,13 @@ public record AlertSettings(
         Duration.ofMinutes(1));
   }
 
-  /// Returns a copy with the given rules.
-  public AlertSettings withRules(List<AlertRule> others) {
-    return new AlertSettings(others, silences, routes, repeatAfter, groupFor, shells);
-  }
-
-  /// Returns a copy with the given shells.
-  public AlertSettings withShells(Map<String, HostShell> others) {
-    return new AlertSettings(rules, silences, routes, repeatAfter, groupFor, others);
-  }
-
   /// How the tools of an alert's host are run.
   HostShell shellOf(Alert alert) {
     return shells.getOrDefault(alert.system(), HostShell.LOCAL);
   }
 
   /// Returns a copy with additional silences.
-  AlertSettings withSilences(List<Silence> more) {
-    var all = Stream.concat(silences.stream(), more.stream()).toList();
-    return new AlertSettings(rules, all, routes, repeatAfter, groupFor, shells);
+  AlertSettings plusSilences(List<Silence> more) {
+    return withSilences(Stream.concat(silences.stream(), more.stream()).toList());
   }
 }

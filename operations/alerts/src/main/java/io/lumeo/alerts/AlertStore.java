@@ -88,7 +88,7 @@ public final class AlertStore {
 
   /// The settings with the stored silences added.
   AlertSettings withSilences(AlertSettings settings) {
-    return settings.withSilences(silences());
+    return settings.plusSilences(silences());
   }
 
   /// A queued message.

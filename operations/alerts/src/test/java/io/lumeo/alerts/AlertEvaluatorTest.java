@@ -207,7 +207,7 @@ class AlertEvaluatorTest {
 
   private void silence(String matcher, Duration time) {
     harness.settings =
-        harness.settings.withSilences(
+        harness.settings.plusSilences(
             List.of(
                 new Silence(
                     "s1",

@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +21,7 @@ import java.util.TreeMap;
 /// @param after values after the change
 /// @param backup the location of the volume group's metadata backup, or empty
 /// @param reason one sentence, or empty
+@RecordBuilder
 public record AuditEntry(
     String actor,
     String source,
@@ -33,7 +35,8 @@ public record AuditEntry(
     SortedMap<String, String> after,
     Optional<String> backup,
     AuditResult result,
-    String reason) {
+    String reason)
+    implements AuditEntryRecordBuilder.With {
 
   /// The prefix of an intent's verb: `begin.snapshot.create` for `snapshot.create`.
   public static final String BEGIN = "begin.";
@@ -57,13 +60,6 @@ public record AuditEntry(
         reason);
   }
 
-  /// Returns a copy with this storage system name.
-  public AuditEntry withSystem(String name) {
-    return new AuditEntry(
-        actor, source, verb, name, targets, decision, executed, duration, before, after, backup,
-        result, reason);
-  }
-
   /// The system and the reason, for display: `db1: hourly run`.
   public String message() {
     return system.isEmpty() ? reason : system + ": " + reason;
@@ -71,46 +67,18 @@ public record AuditEntry(
 
   /// Returns a copy with these targets and decision hash.
   public AuditEntry withTargets(List<String> uuids, String decisionHash) {
-    return new AuditEntry(
-        actor,
-        source,
-        verb,
-        system,
-        List.copyOf(uuids),
-        decisionHash,
-        executed,
-        duration,
-        before,
-        after,
-        backup,
-        result,
-        reason);
+    return with().targets(List.copyOf(uuids)).decision(decisionHash).build();
   }
 
   /// Returns a copy with the executed commands.
   public AuditEntry withCommands(
       List<ExecutedCommand> commands, Duration elapsed, Optional<String> backupFile) {
-    return new AuditEntry(
-        actor,
-        source,
-        verb,
-        system,
-        targets,
-        decision,
-        List.copyOf(commands),
-        elapsed,
-        before,
-        after,
-        backupFile,
-        result,
-        reason);
+    return with().executed(List.copyOf(commands)).duration(elapsed).backup(backupFile).build();
   }
 
   /// Returns a copy with the values before and after the change.
   public AuditEntry withChanges(SortedMap<String, String> from, SortedMap<String, String> to) {
-    return new AuditEntry(
-        actor, source, verb, system, targets, decision, executed, duration, from, to, backup,
-        result, reason);
+    return with().before(from).after(to).build();
   }
 
   /// Returns whether this entry records the start of a change.

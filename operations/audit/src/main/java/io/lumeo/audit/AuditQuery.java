@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import java.util.OptionalLong;
 /// @param before the upper bound of the sequence number, exclusive
 /// @param text a case-insensitive substring
 /// @param limit the maximum number of results
+@RecordBuilder
 public record AuditQuery(
     Optional<Instant> from,
     Optional<Instant> until,
@@ -23,7 +25,8 @@ public record AuditQuery(
     Optional<AuditResult> result,
     OptionalLong before,
     Optional<String> text,
-    int limit) {
+    int limit)
+    implements AuditQueryRecordBuilder.With {
 
   public AuditQuery {
     verbs = List.copyOf(verbs);
@@ -50,20 +53,9 @@ public record AuditQuery(
         limit);
   }
 
-  /// Returns a copy with this limit.
-  public AuditQuery withLimit(int maxRecords) {
-    return new AuditQuery(from, until, actor, verbs, target, result, before, text, maxRecords);
-  }
-
-  /// Returns a copy with these [#verbs].
-  public AuditQuery withVerbs(List<String> any) {
-    return new AuditQuery(from, until, actor, any, target, result, before, text, limit);
-  }
-
   /// Returns a copy restricted to records before this sequence number.
   public AuditQuery olderThan(long sequence) {
-    return new AuditQuery(
-        from, until, actor, verbs, target, result, OptionalLong.of(sequence), text, limit);
+    return withBefore(OptionalLong.of(sequence));
   }
 
   /// Whether a verb is the wanted one, or begins with it if that ends with a dot.

@@ -27,6 +27,7 @@ import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +42,7 @@ import java.util.stream.Stream;
 /// @param database what is used instead of the state file
 /// @param growth the rules; the first that matches an object applies
 /// @param file the main file, absolute; empty if it was not read from one
+@RecordBuilder
 public record Configuration(
     Path state,
     Optional<StateDatabaseSettings> database,
@@ -59,7 +61,8 @@ public record Configuration(
     List<ReportSettings> reports,
     MetricsSettings metrics,
     ServerSettings server,
-    Optional<Path> file) {
+    Optional<Path> file)
+    implements ConfigurationRecordBuilder.With {
   /// The default main file.
   public static final Path DEFAULT_FILE = Path.of("/etc/lumeo/lumeo.yaml");
 
@@ -130,25 +133,7 @@ public record Configuration(
 
   /// Returns a copy that records its main file.
   public Configuration withFile(Path main) {
-    return new Configuration(
-        state,
-        database,
-        audit,
-        hosts,
-        repositories,
-        policies,
-        trash,
-        scrub,
-        growth,
-        overProvisioning,
-        trim,
-        monitors,
-        alerts,
-        channels,
-        reports,
-        metrics,
-        server,
-        Optional.of(main.toAbsolutePath().normalize()));
+    return withFile(Optional.of(main.toAbsolutePath().normalize()));
   }
 
   /// Returns the options that make a command use this configuration. Without them, a system's name
@@ -165,25 +150,7 @@ public record Configuration(
   public static Configuration defaults(Path state) {
     var defaults = SECTION.defaults();
     var audit = defaults.audit.withFile(state.resolve("audit.jsonl"));
-    return new Configuration(
-        state,
-        defaults.database,
-        audit,
-        defaults.hosts,
-        defaults.repositories,
-        defaults.policies,
-        defaults.trash,
-        defaults.scrub,
-        defaults.growth,
-        defaults.overProvisioning,
-        defaults.trim,
-        defaults.monitors,
-        defaults.alerts,
-        defaults.channels,
-        defaults.reports,
-        new MetricsSettings(0),
-        defaults.server,
-        defaults.file);
+    return defaults.with().state(state).audit(audit).metrics(new MetricsSettings(0)).build();
   }
 
   /// All owners of snapshots: the policies, and the derived policies of their copies.

@@ -3,6 +3,7 @@ package io.lumeo.configuration;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.configuration.settings.VolumeSelector;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param together whether its snapshots and backups form groups; by default, a new policy's do if
 ///   it names several volumes
 /// @param snapshot values by their keys under `snapshot:`, such as `perOrigin`
+@RecordBuilder
 public record PolicyChange(
     List<VolumeSelector> volumes,
     @Nullable String schedule,
@@ -34,7 +36,8 @@ public record PolicyChange(
     List<String> stoppedBackups,
     Map<String, Object> backupRetention,
     @Nullable Boolean together,
-    Map<String, Object> snapshot) {
+    Map<String, Object> snapshot)
+    implements PolicyChangeRecordBuilder.With {
   /// A change that leaves the backups as they are.
   public PolicyChange(
       List<VolumeSelector> volumes,
@@ -69,23 +72,6 @@ public record PolicyChange(
       keys.put("onOriginGrowth", JsonRecordMapper.enumName(onOriginGrowth));
     }
     return keys;
-  }
-
-  /// Returns a copy with other volume selectors.
-  public PolicyChange withVolumes(List<VolumeSelector> volumes) {
-    return new PolicyChange(
-        volumes,
-        schedule,
-        zone,
-        title,
-        keep,
-        retention,
-        paused,
-        backups,
-        stoppedBackups,
-        backupRetention,
-        together,
-        snapshot);
   }
 
   /// Whether it changes where backups go or how long they stay.

@@ -22,6 +22,7 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.client.NbdRefusalException;
 import io.lumeo.nbd.server.NbdAllocationContext;
 import io.lumeo.storage.naming.RbdAddress;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
@@ -52,12 +53,14 @@ import org.jspecify.annotations.Nullable;
 ///   attached it
 /// @param claim the ID of its [VolumeHolder] at an NBD server; or null
 /// @param remote null unless the volume is reached over TLS
+@RecordBuilder
 public record VolumeSource(
     String address,
     boolean readOnly,
     @Nullable Long generation,
     @Nullable String claim,
-    @Nullable RemoteVolume remote) {
+    @Nullable RemoteVolume remote)
+    implements VolumeSourceRecordBuilder.With {
 
   private static final BoundedProbes SERVER_PROBES = new BoundedProbes(Duration.ofSeconds(5));
   private static final int GREETING_BYTES = 18;
@@ -101,13 +104,9 @@ public record VolumeSource(
     return claim == null ? this : held();
   }
 
-  VolumeSource withAddress(String address) {
-    return new VolumeSource(address, readOnly, generation, claim, remote);
-  }
-
   private VolumeSource held() {
     return address.startsWith("nbd")
-        ? new VolumeSource(address, readOnly, null, UUID.randomUUID().toString(), remote)
+        ? with().generation(null).claim(UUID.randomUUID().toString()).build()
         : this;
   }
 
@@ -377,9 +376,7 @@ public record VolumeSource(
 
   /// As [#blockdev], for a second connection whose first write must not fence the first.
   Map<String, Object> companionBlockdev(String node) throws StorageException {
-    var options =
-        new VolumeSource(address, readOnly, generation, generation == null ? claim : null, remote)
-            .blockdev(node, false);
+    var options = withClaim(generation == null ? claim : null).blockdev(node, false);
     options.computeIfPresent("export", (_, name) -> NbdExportName.SHARED + name);
     return options;
   }

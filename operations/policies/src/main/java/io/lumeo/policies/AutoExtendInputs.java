@@ -3,6 +3,7 @@ package io.lumeo.policies;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param timeToFull the forecast's P10, or null if there is none
 /// @param autoExtend the system's own auto-extend settings, or null
 /// @param obstacle why the system would reject an extension now, or null
+@RecordBuilder
 public record AutoExtendInputs(
     AutoExtendTargetKind target,
     String name,
@@ -33,7 +35,8 @@ public record AutoExtendInputs(
     @Nullable Duration timeToFull,
     Pool.@Nullable AutoExtendRule autoExtend,
     HealthStatus health,
-    @Nullable String obstacle) {
+    @Nullable String obstacle)
+    implements AutoExtendInputsRecordBuilder.With {
 
   /// The space behind an object: a volume group, or the file system that holds a pool's file.
   ///

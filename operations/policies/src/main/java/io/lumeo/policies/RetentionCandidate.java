@@ -1,5 +1,6 @@
 package io.lumeo.policies;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param holds the names of its holds
 /// @param states its current states
 /// @param classes display labels (`daily`, `before-upgrade`), which never affect retention
+@RecordBuilder
 public record RetentionCandidate(
     String uuid,
     String name,
@@ -25,7 +27,8 @@ public record RetentionCandidate(
     @Nullable String owner,
     SortedSet<String> holds,
     Set<State> states,
-    SortedSet<String> classes) {
+    SortedSet<String> classes)
+    implements RetentionCandidateRecordBuilder.With {
 
   /// States that make a snapshot undeletable or unreliable.
   public enum State {
@@ -62,7 +65,7 @@ public record RetentionCandidate(
     }
     var marked = EnumSet.of(State.MISDATED_NEWEST);
     marked.addAll(states);
-    return new RetentionCandidate(uuid, name, volume, createdAt, owner, holds, marked, classes);
+    return withStates(marked);
   }
 
   /// Returns whether the snapshot stays readable and unchanged until it is deleted.
@@ -72,10 +75,5 @@ public record RetentionCandidate(
 
   boolean is(State state) {
     return states.contains(state);
-  }
-
-  /// Returns a copy with other holds.
-  public RetentionCandidate withHolds(SortedSet<String> holds) {
-    return new RetentionCandidate(uuid, name, volume, createdAt, owner, holds, states, classes);
   }
 }

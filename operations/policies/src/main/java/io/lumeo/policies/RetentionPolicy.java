@@ -1,6 +1,7 @@
 package io.lumeo.policies;
 
 import io.lumeo.common.text.HumanFormat;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// @param limit the snapshot count at which creation stops, because deletion is evidently failing
 /// @param deletedVolumes the age at which the snapshots of a deleted volume expire, despite the
 ///   other rules; null for never
+@RecordBuilder
 public record RetentionPolicy(
     String id,
     ZoneId zone,
@@ -37,7 +39,8 @@ public record RetentionPolicy(
     int minimum,
     Duration clockLimit,
     int limit,
-    @Nullable Duration deletedVolumes) {
+    @Nullable Duration deletedVolumes)
+    implements RetentionPolicyRecordBuilder.With {
 
   /// The upper bound of every count.
   public static final int MAX_KEPT = 100_000;
@@ -170,41 +173,5 @@ public record RetentionPolicy(
   public static RetentionPolicy of(String id, Map<RetentionCalendarPeriod, Integer> buckets) {
     return new RetentionPolicy(
         id, ZoneOffset.UTC, buckets, Pick.NEWEST, 0, null, 2, Duration.ofHours(6), 1000);
-  }
-
-  /// Returns a copy with another time zone.
-  public RetentionPolicy withZone(ZoneId zone) {
-    return new RetentionPolicy(
-        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
-  }
-
-  /// Returns a copy that keeps the newest or the oldest snapshot of each period.
-  public RetentionPolicy withPick(Pick pick) {
-    return new RetentionPolicy(
-        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
-  }
-
-  /// Returns a copy that also keeps the newest `last` snapshots.
-  public RetentionPolicy withLast(int last) {
-    return new RetentionPolicy(
-        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
-  }
-
-  /// Returns a copy that also keeps snapshots younger than `within`.
-  public RetentionPolicy withWithin(Duration within) {
-    return new RetentionPolicy(
-        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
-  }
-
-  /// Returns a copy that keeps at least `minimum` snapshots.
-  public RetentionPolicy withMinimum(int minimum) {
-    return new RetentionPolicy(
-        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
-  }
-
-  /// Returns a copy with another snapshot limit.
-  public RetentionPolicy withLimit(int limit) {
-    return new RetentionPolicy(
-        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
   }
 }

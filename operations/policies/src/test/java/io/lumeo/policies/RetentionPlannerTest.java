@@ -307,16 +307,7 @@ class RetentionPlannerTest {
     var web = daily(LocalDate.parse("2026-02-01"), 47);
     var db =
         web.stream()
-            .map(facts ->
-                new RetentionCandidate(
-                    "db-" + facts.uuid(),
-                    facts.name(),
-                    "db",
-                    facts.createdAt(),
-                    facts.owner(),
-                    facts.holds(),
-                    facts.states(),
-                    facts.classes()))
+            .map(facts -> facts.with().uuid("db-" + facts.uuid()).volume("db").build())
             .toList();
     var both = new ArrayList<>(web);
     both.addAll(db);

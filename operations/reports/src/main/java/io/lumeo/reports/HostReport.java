@@ -6,6 +6,7 @@ import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param seenAt the time of that state, or null if the host never responded
 /// @param warnings warnings from the host's tools
 /// @param notes one sentence each: over-provisioning, capacity needs, slow volumes
+@RecordBuilder
 public record HostReport(
     String name,
     boolean isReachable,
@@ -26,7 +28,8 @@ public record HostReport(
     List<VolumeReport> volumes,
     List<PolicyReport> policies,
     List<String> warnings,
-    List<String> notes) {
+    List<String> notes)
+    implements HostReportRecordBuilder.With {
 
   public HostReport {
     pools = List.copyOf(pools);
@@ -67,14 +70,9 @@ public record HostReport(
         List.of());
   }
 
-  /// Returns a copy with these notes.
-  public HostReport withNotes(List<String> others) {
-    return new HostReport(name, isReachable, seenAt, pools, volumes, policies, warnings, others);
-  }
-
   /// Returns a copy without volumes.
   public HostReport withoutVolumes() {
-    return new HostReport(name, isReachable, seenAt, pools, List.of(), policies, warnings, notes);
+    return withVolumes(List.of());
   }
 
   boolean isHealthy() {

@@ -24,7 +24,9 @@ final class ProductionCode {
     static final JavaClasses CLASSES =
         new ClassFileImporter()
             .withImportOption(location ->
-                !location.contains("jmh_generated") && !location.contains("/grpc/generated/"))
+                !location.contains("jmh_generated")
+                    && !location.contains("RecordBuilder")
+                    && !location.contains("/grpc/generated/"))
             .importPaths(outputs());
   }
 

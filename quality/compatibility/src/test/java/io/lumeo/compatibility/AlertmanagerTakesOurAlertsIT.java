@@ -3,7 +3,6 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertEngine;
-import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.AlertmanagerChannel;
@@ -96,18 +95,7 @@ class AlertmanagerTakesOurAlertsIT {
             .filter(one -> one.name().equals("SnapshotFull"))
             .findFirst()
             .orElseThrow();
-    var quick =
-        new AlertRule(
-            rule.code(),
-            rule.measure(),
-            rule.direction(),
-            rule.steps(),
-            rule.hysteresis(),
-            rule.quantity(),
-            rule.hold(),
-            Duration.ZERO,
-            rule.next(),
-            Map.of());
+    var quick = rule.with().clearAfter(Duration.ZERO).overrides(Map.of()).build();
     return new AlertSettings(
         List.of(quick),
         List.of(),

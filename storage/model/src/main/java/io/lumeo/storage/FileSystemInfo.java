@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param mountPoints all its mount points in the host's namespace, the shortest reachable one
 ///   first
 /// @param problem the reason for the state `WAITING` or `FAILED`; otherwise null
+@RecordBuilder
 public record FileSystemInfo(
     String type,
     @Nullable String uuid,
@@ -23,7 +25,8 @@ public record FileSystemInfo(
     @Nullable String unlockedDevice,
     List<String> mountPoints,
     MountState state,
-    @Nullable String problem) {
+    @Nullable String problem)
+    implements FileSystemInfoRecordBuilder.With {
 
   /// The `blkid` type of a LUKS volume.
   public static final String ENCRYPTED = "crypto_LUKS";
@@ -80,15 +83,8 @@ public record FileSystemInfo(
     return type.equals(ENCRYPTED) && unlockedDevice == null;
   }
 
-  /// Returns a copy with another UUID.
-  public FileSystemInfo withUuid(@Nullable String uuid) {
-    return new FileSystemInfo(
-        type, uuid, mountPoint, usage, unlockedDevice, mountPoints, state, problem);
-  }
-
   /// Returns a copy with another mount state and the problem that explains it.
   public FileSystemInfo withState(MountState state, @Nullable String problem) {
-    return new FileSystemInfo(
-        type, uuid, mountPoint, usage, unlockedDevice, mountPoints, state, problem);
+    return with().state(state).problem(problem).build();
   }
 }

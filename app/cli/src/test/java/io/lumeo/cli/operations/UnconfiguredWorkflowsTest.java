@@ -252,16 +252,7 @@ class UnconfiguredWorkflowsTest {
       return host.run(command);
     }
     var words = line.replaceFirst("/dev/mapper/\\S+", device.toString()).split(" ", -1);
-    return LocalCommandRunner.direct()
-        .run(
-            new HostCommand(
-                List.of(words),
-                command.timeout(),
-                command.outputLimitBytes(),
-                command.input(),
-                command.environment(),
-                command.binary(),
-                command.streams()));
+    return LocalCommandRunner.direct().run(command.withArguments(List.of(words)));
   }
 
   @Test

@@ -33,6 +33,7 @@ import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.ExtentStore;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -56,6 +57,7 @@ public final class Datanode implements RpcHandler {
   /// @param masters at least one master address
   /// @param maxConcurrentWrites the maximum number of concurrent changes per disk
   /// @param readThreads the maximum number of concurrent reads per disk
+  @RecordBuilder
   public record Settings(
       String node,
       String address,
@@ -65,7 +67,8 @@ public final class Datanode implements RpcHandler {
       ExtentGeometry geometry,
       ClusterTimeouts timings,
       int maxConcurrentWrites,
-      int readThreads) {
+      int readThreads)
+      implements DatanodeSettingsRecordBuilder.With {
     /// The default for both concurrency limits.
     public static final int DEFAULT_LIMIT = 16;
 
@@ -91,7 +94,7 @@ public final class Datanode implements RpcHandler {
     }
 
     public Settings withLimits(int writes, int reads) {
-      return new Settings(node, address, host, zone, masters, geometry, timings, writes, reads);
+      return with().maxConcurrentWrites(writes).readThreads(reads).build();
     }
   }
 

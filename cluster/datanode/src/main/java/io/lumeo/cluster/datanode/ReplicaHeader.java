@@ -2,6 +2,7 @@ package io.lumeo.cluster.datanode;
 
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param provisionIndex the index of the command that last set it to thin or thick, or 0
 /// @param lineage identifies the replicas that it may share blocks with
 /// @param label null until a master or a resync source supplies it
+@RecordBuilder
 record ReplicaHeader(
     ReplicaState state,
     long generation,
@@ -27,7 +29,8 @@ record ReplicaHeader(
     boolean pinned,
     long provisionIndex,
     Lineage lineage,
-    @Nullable ReplicaLabel label) {
+    @Nullable ReplicaLabel label)
+    implements ReplicaHeaderRecordBuilder.With {
   static final long NO_ROUND = Long.MIN_VALUE;
 
   /// Orders two copies of one replica, as a crash during a move or a returning disk leaves them.
@@ -150,45 +153,18 @@ record ReplicaHeader(
     return pinned && !thin;
   }
 
-  ReplicaHeader withState(ReplicaState state) {
-    return new ReplicaHeader(
-        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
-  }
-
-  ReplicaHeader withGeneration(long generation) {
-    return new ReplicaHeader(
-        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
-  }
-
   ReplicaHeader withCommandIndex(long commandIndex, long round) {
-    return new ReplicaHeader(
-        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
+    return with().commandIndex(commandIndex).round(round).build();
   }
 
   ReplicaHeader withProvisioning(boolean thin, boolean pinned, long provisionIndex) {
-    return new ReplicaHeader(
-        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
-  }
-
-  ReplicaHeader withLineage(Lineage lineage) {
-    return new ReplicaHeader(
-        state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);
+    return with().thin(thin).pinned(pinned).provisionIndex(provisionIndex).build();
   }
 
   /// Null leaves the label as it is.
-  ReplicaHeader withLabel(@Nullable ReplicaLabel newLabel) {
-    return newLabel == null
-        ? this
-        : new ReplicaHeader(
-            state,
-            generation,
-            commandIndex,
-            round,
-            thin,
-            pinned,
-            provisionIndex,
-            lineage,
-            newLabel);
+  @Override
+  public ReplicaHeader withLabel(@Nullable ReplicaLabel newLabel) {
+    return newLabel == null ? this : with().label(newLabel).build();
   }
 
   private static long offsetOf(String field) {

@@ -2,6 +2,7 @@ package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaCounts;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param origin the uuid of a snapshot's volume, or of the snapshot that a volume was cloned from
 ///   or rolled back to; it may have been deleted since
+@RecordBuilder
 public record VolumeMetadata(
     String uuid,
     String name,
@@ -19,7 +21,8 @@ public record VolumeMetadata(
     ClusterVolumeChange.Options options,
     @Nullable String origin,
     Instant createdAt,
-    SortedSet<String> tags) {
+    SortedSet<String> tags)
+    implements VolumeMetadataRecordBuilder.With {
   /// Returns the provisioning that this volume requires of its extents.
   public ExtentProvisioningType requiredProvisioning() {
     if (snapshot || trashed) {
@@ -32,25 +35,10 @@ public record VolumeMetadata(
   }
 
   public VolumeMetadata withCounts(ReplicaCounts counts) {
-    return new VolumeMetadata(
-        uuid,
-        name,
-        snapshot,
-        trashed,
-        sizeBytes,
-        options.withCounts(counts),
-        origin,
-        createdAt,
-        tags);
+    return withOptions(options.withCounts(counts));
   }
 
   public VolumeMetadata withContent(long newSizeBytes, @Nullable String newOrigin) {
-    return new VolumeMetadata(
-        uuid, name, snapshot, trashed, newSizeBytes, options, newOrigin, createdAt, tags);
-  }
-
-  public VolumeMetadata withTags(SortedSet<String> newTags) {
-    return new VolumeMetadata(
-        uuid, name, snapshot, trashed, sizeBytes, options, origin, createdAt, newTags);
+    return with().sizeBytes(newSizeBytes).origin(newOrigin).build();
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// @param joinToken needed until the node has its certificate
 /// @param logDirectory null to log to standard error only
 /// @param apiTrustedAddresses IP addresses that may use the REST API without a certificate
+@RecordBuilder
 public record NodeConfiguration(
     Path file,
     String id,
@@ -41,7 +43,8 @@ public record NodeConfiguration(
     @Nullable String joinToken,
     ClusterTimeouts timings,
     RoleConfig role,
-    List<String> apiTrustedAddresses) {
+    List<String> apiTrustedAddresses)
+    implements NodeConfigurationRecordBuilder.With {
   static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(5);
 
   private static final int MAX_PORT = 65_535;
@@ -206,63 +209,6 @@ public record NodeConfiguration(
 
   ReplicatedLog.RaftMember member(MasterConfig master) {
     return new ReplicatedLog.RaftMember(id, endpoint(), endpoint(master.raftPort()));
-  }
-
-  /// Returns a copy with other role settings.
-  public NodeConfiguration withRole(RoleConfig role) {
-    return new NodeConfiguration(
-        file,
-        id,
-        address,
-        listen,
-        servesLocalhost,
-        port,
-        host,
-        dataDirectory,
-        logDirectory,
-        masters,
-        joinToken,
-        timings,
-        role,
-        apiTrustedAddresses);
-  }
-
-  /// Returns a copy with other trusted addresses.
-  public NodeConfiguration withApiTrustedAddresses(List<String> apiTrustedAddresses) {
-    return new NodeConfiguration(
-        file,
-        id,
-        address,
-        listen,
-        servesLocalhost,
-        port,
-        host,
-        dataDirectory,
-        logDirectory,
-        masters,
-        joinToken,
-        timings,
-        role,
-        apiTrustedAddresses);
-  }
-
-  /// Returns a copy with another log directory.
-  public NodeConfiguration withLogDirectory(Path logDirectory) {
-    return new NodeConfiguration(
-        file,
-        id,
-        address,
-        listen,
-        servesLocalhost,
-        port,
-        host,
-        dataDirectory,
-        logDirectory,
-        masters,
-        joinToken,
-        timings,
-        role,
-        apiTrustedAddresses);
   }
 
   private static int defaultPort(PeerIdentity.Role role) {

@@ -121,7 +121,7 @@ final class PeerVersionTracker {
                   problems.add(ClusterProblemFactory.protocolConflict(node, software, reason)));
         });
     problems.addAll(status.problems());
-    return status.withVersionsAndProblems(List.copyOf(versions), List.copyOf(problems));
+    return status.withVersions(List.copyOf(versions)).withProblems(List.copyOf(problems));
   }
 
   /// Never fails: unreachable nodes are reported elsewhere.

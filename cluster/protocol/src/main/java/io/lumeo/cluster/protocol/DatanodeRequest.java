@@ -2,6 +2,7 @@ package io.lumeo.cluster.protocol;
 
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.json.OmitIfNull;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.Arrays;
@@ -195,6 +196,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   ///   be read concurrently
   /// @param bytesPerSecond the limit shared by all throttled resyncs of this datanode, or 0 for
   ///   none
+  @RecordBuilder
   record Resync(
       long pid,
       long commandIndex,
@@ -206,13 +208,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
       boolean pinned,
       List<String> sources,
       long bytesPerSecond)
-      implements DatanodeRequest<ResyncProgress> {
-    /// Returns a copy with different sources.
-    public Resync withSources(List<String> others) {
-      return new Resync(
-          pid, commandIndex, round, mode, generation, origin, thin, pinned, others, bytesPerSecond);
-    }
-  }
+      implements DatanodeRequest<ResyncProgress>, DatanodeRequestResyncRecordBuilder.With {}
 
   /// The purpose of a [Resync].
   enum ResyncMode {

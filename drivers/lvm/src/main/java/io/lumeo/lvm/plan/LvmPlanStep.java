@@ -3,6 +3,7 @@ package io.lumeo.lvm.plan;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.plan.Plan;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.Optional;
 /// @param harmless whether the step needs no undo, like a backup or check
 /// @param successCodes the exit statuses that mean success
 /// @param deadline the command's timeout
+@RecordBuilder
 public record LvmPlanStep(
     String title,
     List<String> arguments,
@@ -28,7 +30,8 @@ public record LvmPlanStep(
     PlanStepCondition postcondition,
     boolean harmless,
     List<Integer> successCodes,
-    Duration deadline) {
+    Duration deadline)
+    implements LvmPlanStepRecordBuilder.With {
 
   private static final String BACK_UP = "vgcfgbackup";
 
@@ -86,88 +89,21 @@ public record LvmPlanStep(
         : Optional.empty();
   }
 
-  LvmPlanStep withArguments(List<String> newArguments) {
-    return new LvmPlanStep(
-        title,
-        newArguments,
-        input,
-        undo,
-        preconditions,
-        postcondition,
-        harmless,
-        successCodes,
-        deadline);
-  }
-
-  LvmPlanStep withUndo(List<String> newUndo) {
-    return new LvmPlanStep(
-        title,
-        arguments,
-        input,
-        newUndo,
-        preconditions,
-        postcondition,
-        harmless,
-        successCodes,
-        deadline);
-  }
-
   /// Returns a copy that needs no undo.
   LvmPlanStep asHarmless() {
-    return new LvmPlanStep(
-        title, arguments, input, undo, preconditions, postcondition, true, successCodes, deadline);
+    return withHarmless(true);
   }
 
   LvmPlanStep withPreconditions(PlanStepCondition... conditions) {
-    return new LvmPlanStep(
-        title,
-        arguments,
-        input,
-        undo,
-        List.of(conditions),
-        postcondition,
-        harmless,
-        successCodes,
-        deadline);
-  }
-
-  LvmPlanStep withInput(String newInput) {
-    return new LvmPlanStep(
-        title,
-        arguments,
-        newInput,
-        undo,
-        preconditions,
-        postcondition,
-        harmless,
-        successCodes,
-        deadline);
+    return withPreconditions(List.of(conditions));
   }
 
   LvmPlanStep withTimeout(Duration newDeadline) {
-    return new LvmPlanStep(
-        title,
-        arguments,
-        input,
-        undo,
-        preconditions,
-        postcondition,
-        harmless,
-        successCodes,
-        newDeadline);
+    return withDeadline(newDeadline);
   }
 
   LvmPlanStep withSuccessCodes(Integer... exits) {
-    return new LvmPlanStep(
-        title,
-        arguments,
-        input,
-        undo,
-        preconditions,
-        postcondition,
-        harmless,
-        List.of(exits),
-        deadline);
+    return withSuccessCodes(List.of(exits));
   }
 
   /// Whether it only grows a volume's content. Such a step changes nothing in LVM's report, and

@@ -1,5 +1,6 @@
 package io.lumeo.lvm.report;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Set;
 
 /// The parsed `dmsetup status` of one device-mapper device: its usage, read without LVM's locks.
@@ -14,6 +15,7 @@ public sealed interface DmTargetStatus {
   /// @param flags the remaining status tokens
   /// @param layered whether the device is the hidden `-tpool` layer, which LVM adds with its first
   ///   thin volume
+  @RecordBuilder
   record ThinPool(
       long transactionId,
       long metadataUsedBlocks,
@@ -23,20 +25,12 @@ public sealed interface DmTargetStatus {
       boolean metadataSnapshotHeld,
       Set<String> flags,
       boolean layered)
-      implements DmTargetStatus {
+      implements DmTargetStatus, DmTargetStatusThinPoolRecordBuilder.With {
 
     public static final int METADATA_BLOCK_BYTES = 4096;
 
     public ThinPool asLayered() {
-      return new ThinPool(
-          transactionId,
-          metadataUsedBlocks,
-          metadataBlocks,
-          dataUsedChunks,
-          dataChunks,
-          metadataSnapshotHeld,
-          flags,
-          true);
+      return withLayered(true);
     }
 
     public Mode mode() {

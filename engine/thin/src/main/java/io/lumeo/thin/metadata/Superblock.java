@@ -12,6 +12,7 @@ import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.SpaceMapRoot;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -31,6 +32,7 @@ import java.nio.ByteOrder;
 /// @param detailsRoot root of the device details tree
 /// @param dataBlockSectors size of a data block in sectors
 /// @param metadataBlocks size of the metadata device when it was formatted; never updated
+@RecordBuilder
 public record Superblock(
     int flags,
     int snapshotTime,
@@ -41,7 +43,8 @@ public record Superblock(
     long mappingRoot,
     long detailsRoot,
     int dataBlockSectors,
-    long metadataBlocks) {
+    long metadataBlocks)
+    implements SuperblockRecordBuilder.With {
 
   public static final int NEEDS_CHECK = 1;
   static final long MAGIC = 27022010;
@@ -121,17 +124,7 @@ public record Superblock(
   /// Returns the copy stored for a metadata snapshot: no held root and no space maps.
   Superblock asMetadataSnapshot() {
     var none = new SpaceMapRoot(0, 0, 0, 0);
-    return new Superblock(
-        flags,
-        snapshotTime,
-        transactionId,
-        0,
-        none,
-        none,
-        mappingRoot,
-        detailsRoot,
-        dataBlockSectors,
-        metadataBlocks);
+    return with().heldRoot(0).dataMap(none).metadataMap(none).build();
   }
 
   /// Parses and validates the superblock in `block`, which was read from `blockNumber`. The kernel

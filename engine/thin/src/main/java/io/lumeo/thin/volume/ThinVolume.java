@@ -1,6 +1,7 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.thin.ThinDeviceId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.SortedSet;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param restoredUuid the UUID of the volume that it was recovered from; null if its UUID is
 ///   derived
 /// @param lostRanges the damage that metadata repairs have left
+@RecordBuilder
 public record ThinVolume(
     String name,
     ThinDeviceId id,
@@ -30,7 +32,8 @@ public record ThinVolume(
     @Nullable Long quotaBytes,
     @Nullable String externalOrigin,
     @Nullable String restoredUuid,
-    List<LostRange> lostRanges) {
+    List<LostRange> lostRanges)
+    implements ThinVolumeRecordBuilder.With {
 
   /// Drops the lost ranges beyond the end.
   public ThinVolume {
@@ -81,122 +84,14 @@ public record ThinVolume(
 
   /// Returns a copy of kind [Kind#SNAPSHOT].
   ThinVolume asSnapshot() {
-    return new ThinVolume(
-        name,
-        id,
-        sizeBytes,
-        Kind.SNAPSHOT,
-        origin,
-        createdAt,
-        tags,
-        quotaBytes,
-        externalOrigin,
-        restoredUuid,
-        lostRanges);
-  }
-
-  ThinVolume withName(String other) {
-    return new ThinVolume(
-        other,
-        id,
-        sizeBytes,
-        kind,
-        origin,
-        createdAt,
-        tags,
-        quotaBytes,
-        externalOrigin,
-        restoredUuid,
-        lostRanges);
+    return withKind(Kind.SNAPSHOT);
   }
 
   ThinVolume withSize(long otherBytes) {
-    return new ThinVolume(
-        name,
-        id,
-        otherBytes,
-        kind,
-        origin,
-        createdAt,
-        tags,
-        quotaBytes,
-        externalOrigin,
-        restoredUuid,
-        lostRanges);
-  }
-
-  ThinVolume withOrigin(@Nullable String other) {
-    return new ThinVolume(
-        name,
-        id,
-        sizeBytes,
-        kind,
-        other,
-        createdAt,
-        tags,
-        quotaBytes,
-        externalOrigin,
-        restoredUuid,
-        lostRanges);
-  }
-
-  ThinVolume withTags(SortedSet<String> others) {
-    return new ThinVolume(
-        name,
-        id,
-        sizeBytes,
-        kind,
-        origin,
-        createdAt,
-        others,
-        quotaBytes,
-        externalOrigin,
-        restoredUuid,
-        lostRanges);
+    return withSizeBytes(otherBytes);
   }
 
   ThinVolume withQuota(@Nullable Long otherBytes) {
-    return new ThinVolume(
-        name,
-        id,
-        sizeBytes,
-        kind,
-        origin,
-        createdAt,
-        tags,
-        otherBytes,
-        externalOrigin,
-        restoredUuid,
-        lostRanges);
-  }
-
-  ThinVolume withExternalOrigin(@Nullable String other) {
-    return new ThinVolume(
-        name,
-        id,
-        sizeBytes,
-        kind,
-        origin,
-        createdAt,
-        tags,
-        quotaBytes,
-        other,
-        restoredUuid,
-        lostRanges);
-  }
-
-  ThinVolume withLostRanges(List<LostRange> others) {
-    return new ThinVolume(
-        name,
-        id,
-        sizeBytes,
-        kind,
-        origin,
-        createdAt,
-        tags,
-        quotaBytes,
-        externalOrigin,
-        restoredUuid,
-        others);
+    return withQuotaBytes(otherBytes);
   }
 }

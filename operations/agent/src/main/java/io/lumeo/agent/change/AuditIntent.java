@@ -2,6 +2,7 @@ package io.lumeo.agent.change;
 
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.plan.Change;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -14,8 +15,10 @@ import java.util.Set;
 /// @param system the host name
 /// @param targets the UUIDs of the affected objects
 /// @param name the display name of the first target; empty if unknown
+@RecordBuilder
 public record AuditIntent(
-    String actor, String source, String verb, String system, List<String> targets, String name) {
+    String actor, String source, String verb, String system, List<String> targets, String name)
+    implements AuditIntentRecordBuilder.With {
   private static final Set<String> TIMERS = Set.of("schedule", "poll");
 
   public AuditIntent {
@@ -42,25 +45,8 @@ public record AuditIntent(
     return new AuditIntent(actor, "schedule", verb, system, List.of(target));
   }
 
-  /// Returns a copy with the name of its first target.
-  public AuditIntent withName(String targetName) {
-    return new AuditIntent(actor, source, verb, system, targets, targetName);
-  }
-
-  /// Returns a copy with another verb.
-  AuditIntent withVerb(String other) {
-    return new AuditIntent(actor, source, other, system, targets, name);
-  }
-
   /// Returns a copy triggered by a user instead of the schedule.
   AuditIntent requestedBy(String user) {
-    return TIMERS.contains(source)
-        ? new AuditIntent(actor, user, verb, system, targets, name)
-        : this;
-  }
-
-  /// Returns a copy with other targets.
-  public AuditIntent withTargets(List<String> targets) {
-    return new AuditIntent(actor, source, verb, system, targets, name);
+    return TIMERS.contains(source) ? withSource(user) : this;
   }
 }

@@ -17,6 +17,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.Volume;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,6 +40,7 @@ import java.util.stream.Collectors;
 /// @param relief the effect of deleting unneeded snapshots, by pool; missing where it frees nothing
 ///   or is unknown
 /// @param growth the rules that were counted with
+@RecordBuilder
 public record HostForecast(
     String host,
     Instant at,
@@ -47,7 +49,8 @@ public record HostForecast(
     Map<String, OverProvisioningRatio> provisioning,
     Map<String, ReclaimableSnapshotSpace> spaces,
     Map<String, WhatIfForecast> relief,
-    List<GrowthSettings> growth) {
+    List<GrowthSettings> growth)
+    implements HostForecastRecordBuilder.With {
   private static final double HEADROOM = 0.2;
 
   public HostForecast {
@@ -113,7 +116,7 @@ public record HostForecast(
             .ifPresent(whatIf -> found.put(pool.uuid(), whatIf));
       }
     }
-    return new HostForecast(host, at, dates, outlooks, provisioning, spaces, found, growth);
+    return withRelief(found);
   }
 
   private static List<Resource> resources(

@@ -204,19 +204,7 @@ public record AutoExtendCandidate(
 
   private AutoExtendInputs with(
       SpaceUsage usage, AutoExtendInputs.BackingSpace headroom, @Nullable Instant lastGrownAt) {
-    return new AutoExtendInputs(
-        facts.target(),
-        facts.name(),
-        facts.sizeBytes(),
-        usage,
-        facts.limitBytes(),
-        headroom,
-        lastGrownAt,
-        facts.fillBytesPerHour(),
-        facts.timeToFull(),
-        facts.autoExtend(),
-        facts.health(),
-        facts.obstacle());
+    return facts.with().usage(usage).backingSpace(headroom).lastGrownAt(lastGrownAt).build();
   }
 
   /// Whether a decision leaves the object above its threshold only for lack of free space. A

@@ -1,6 +1,7 @@
 package io.lumeo.alerts.metrics;
 
 import io.lumeo.problem.Remedy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -14,13 +15,15 @@ import java.util.TreeMap;
 /// @param because the cause, for notifications, in lower case without a period; empty if unknown
 /// @param subject the UUID of the pool or volume; empty for anything else
 /// @param remedies the remedies that a health check recommends
+@RecordBuilder
 public record MetricSample(
     String metric,
     SortedMap<String, String> labels,
     double value,
     String because,
     String subject,
-    List<Remedy> remedies) {
+    List<Remedy> remedies)
+    implements MetricSampleRecordBuilder.With {
 
   public MetricSample {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
@@ -34,16 +37,7 @@ public record MetricSample(
 
   /// Returns a copy with the given reason.
   public MetricSample because(String reason) {
-    return new MetricSample(metric, labels, value, reason, subject, remedies);
-  }
-
-  /// Returns a copy for the pool or volume with the given UUID.
-  public MetricSample withSubject(String uuid) {
-    return new MetricSample(metric, labels, value, because, uuid, remedies);
-  }
-
-  public MetricSample withValue(double other) {
-    return new MetricSample(metric, labels, other, because, subject, remedies);
+    return withBecause(reason);
   }
 
   /// Whether it has all of these labels with these values.

@@ -5,6 +5,7 @@ import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.RetentionPolicy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.HashSet;
@@ -18,6 +19,7 @@ import java.util.Optional;
 /// @param schedule empty to back up each snapshot as soon as it exists
 /// @param retention in the repository, whose time zone also applies to the schedules
 /// @param verifyParts the number of verifications that together read all data
+@RecordBuilder
 public record BackupSettings(
     String id,
     String name,
@@ -30,7 +32,8 @@ public record BackupSettings(
     String verifySchedule,
     int verifyParts,
     String pruneSchedule,
-    Optional<DrillSettings> drill) {
+    Optional<DrillSettings> drill)
+    implements BackupSettingsRecordBuilder.With {
   private static final String TO = ".to.";
   private static final String BASE = ".base";
   private static final int MAX_HOLD_LENGTH = 63;
@@ -140,20 +143,7 @@ public record BackupSettings(
     return repositories.stream()
         .filter(named -> repository.address().isEmpty() && named.name().equals(name))
         .findFirst()
-        .map(named ->
-            new BackupSettings(
-                id,
-                name,
-                named,
-                schedule,
-                retention,
-                maximumAge,
-                lockFor,
-                lockMode,
-                verifySchedule,
-                verifyParts,
-                pruneSchedule,
-                drill))
+        .map(named -> withRepository(named))
         .orElse(this);
   }
 

@@ -9,6 +9,7 @@ import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SizeOrPercent;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,7 @@ import java.util.Optional;
 /// @param id the permanent id that marks its snapshots; changing it orphans them
 /// @param overProvisioning the limits for a thin snapshot if the policy sets no minimum free space
 /// @param ping a dead man's switch URL, called on each run
+@RecordBuilder
 public record PolicySettings(
     String id,
     String title,
@@ -37,7 +39,8 @@ public record PolicySettings(
     List<SnapshotCopySettings> copies,
     List<BackupSettings> backups,
     Optional<MigrationSettings> migration,
-    Optional<SecretSource> ping) {
+    Optional<SecretSource> ping)
+    implements PolicySettingsRecordBuilder.With {
   private static final ConfigSection<MinFreeSpaceRule> MINIMUM_FREE =
       ConfigSection.of(
               MinFreeSpaceRule.class,
@@ -147,26 +150,7 @@ public record PolicySettings(
   /// Returns a copy with the parts that depend on other sections of the configuration.
   public PolicySettings withSharedSettings(
       OverProvisioningSettings overProvisioning, List<BackupSettings> backups) {
-    return new PolicySettings(
-        id,
-        title,
-        enabled,
-        volumes,
-        except,
-        together,
-        timetable,
-        retention,
-        snapshot,
-        minimumFree,
-        overProvisioning,
-        before,
-        after,
-        domain,
-        verification,
-        copies,
-        backups,
-        migration,
-        ping);
+    return with().overProvisioning(overProvisioning).backups(backups).build();
   }
 
   private static RetentionPolicy retentionOf(ConfigValues values) {

@@ -121,14 +121,7 @@ public record LvmScanGuard(CommandRunner commands) implements CommandRunner {
     arguments.set(
         arguments.indexOf(LvmCommandBuilder.CONFIG),
         LvmCommandBuilder.CONFIG + " " + filters.settingWithout(names));
-    return new HostCommand(
-        arguments,
-        command.timeout(),
-        command.outputLimitBytes(),
-        command.input(),
-        command.environment(),
-        command.binary(),
-        command.streams());
+    return command.withArguments(arguments);
   }
 
   private interface DeviceQuery {

@@ -175,15 +175,7 @@ public final class CephTestCluster implements AutoCloseable {
             .filter(i -> Set.of("rbd", "rados", "ceph").contains(line.get(i)))
             .findFirst()
             .ifPresent(program -> line.addAll(program, launcher));
-        return host.run(
-            new HostCommand(
-                line,
-                command.timeout(),
-                command.outputLimitBytes(),
-                command.input(),
-                command.environment(),
-                command.binary(),
-                command.streams()));
+        return host.run(command.withArguments(line));
       }
     };
   }

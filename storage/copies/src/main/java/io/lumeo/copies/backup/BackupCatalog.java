@@ -12,6 +12,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.StateFileWriter;
 import io.lumeo.storage.plan.StateFingerprint;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,6 +77,7 @@ public final class BackupCatalog {
   /// @param destinations the IDs of the repositories or pools that are expected at each address
   /// @param verifications by backup ID
   /// @param adoption null if none is pending
+  @RecordBuilder
   public record Contents(
       @Nullable StateFingerprint fingerprint,
       String writer,
@@ -85,7 +87,8 @@ public final class BackupCatalog {
       Map<String, SortedSet<String>> destinations,
       Map<String, BackupVerification> verifications,
       List<LastBackup> lastBackups,
-      @OmitIfNull @Nullable PendingAdoption adoption) {
+      @OmitIfNull @Nullable PendingAdoption adoption)
+      implements BackupCatalogContentsRecordBuilder.With {
     /// Makes the collections mutable.
     public Contents {
       counters = new TreeMap<>(counters);
@@ -120,25 +123,11 @@ public final class BackupCatalog {
     private Contents fork() {
       inherited.addAll(owned.keySet());
       owned.clear();
-      return copy(fingerprint, randomId(), pending().withIsCopy(!inherited.isEmpty()));
+      return withWriter(randomId()).withAdoption(pending().withIsCopy(!inherited.isEmpty()));
     }
 
     private void follow(BackupVersion backup) {
       backup.counters().forEach((other, count) -> counters.merge(other, count, Math::max));
-    }
-
-    private Contents copy(
-        @Nullable StateFingerprint fingerprint, String writer, @Nullable PendingAdoption adoption) {
-      return new Contents(
-          fingerprint,
-          writer,
-          counters,
-          owned,
-          inherited,
-          destinations,
-          verifications,
-          lastBackups,
-          adoption);
     }
   }
 
@@ -263,7 +252,7 @@ public final class BackupCatalog {
     update(contents -> {
       backups.forEach(contents::follow);
       backups.forEach(backup -> contents.inherited.add(backup.nonce()));
-      return contents.copy(contents.fingerprint, randomId(), contents.adoption);
+      return contents.withWriter(randomId());
     });
   }
 
@@ -282,8 +271,7 @@ public final class BackupCatalog {
   ///
   /// @throws StorageException if the catalog cannot be saved
   public void updatePending(UnaryOperator<PendingAdoption> change) throws StorageException {
-    update(contents ->
-        contents.copy(contents.fingerprint, contents.writer, change.apply(contents.pending())));
+    update(contents -> contents.withAdoption(change.apply(contents.pending())));
   }
 
   /// Drops the records of deleted backups.
@@ -305,7 +293,7 @@ public final class BackupCatalog {
   /// @throws StorageException if the catalog cannot be read
   public void edit(Consumer<Contents> change) throws StorageException {
     var before = read();
-    var after = before.copy(before.fingerprint, before.writer, before.adoption);
+    var after = before.with().build();
     change.accept(after);
     if (!after.equals(before)) {
       updateOrWarn(contents -> {
@@ -327,7 +315,7 @@ public final class BackupCatalog {
   private Contents update(UnaryOperator<Contents> change) throws StorageException {
     try (var _ = new PoolLockManager(directory).acquire("backup-catalog", "the backup catalog")) {
       var changed = change.apply(read());
-      var contents = changed.copy(StateFingerprint.of(directory), changed.writer, changed.adoption);
+      var contents = changed.withFingerprint(StateFingerprint.of(directory));
       StateFileWriter.writePrivate(directory.resolve(FILE), Json.write(contents));
       return contents;
     } catch (IOException e) {

@@ -8,6 +8,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// @param group null unless its policy takes snapshots together
 /// @param salvaged whether it was made from a damaged snapshot, and has zeroes for what was
 ///   unreadable
+@RecordBuilder
 public record VolumeBackup(
     String id,
     String host,
@@ -49,7 +51,8 @@ public record VolumeBackup(
     @Nullable Long sequence,
     BackupVersion version,
     @Nullable BackupGroup group,
-    boolean salvaged) {
+    boolean salvaged)
+    implements VolumeBackupRecordBuilder.With {
   static final String VOLUME = "lumeo.volume";
   static final String SNAPSHOT = "lumeo.snapshot";
   static final String VOLUME_UUID = "lumeo.volume-uuid";
@@ -148,26 +151,5 @@ public record VolumeBackup(
   static String sanitizeName(String name) {
     var safe = name.replaceAll("^-|^$|[^\\w+.-]", "_");
     return safe.substring(0, Math.min(safe.length(), MAX_NAME_LENGTH));
-  }
-
-  /// Returns a copy with another consistency group.
-  public VolumeBackup withGroup(@Nullable BackupGroup group) {
-    return new VolumeBackup(
-        id,
-        host,
-        volume,
-        snapshot,
-        volumeUuid,
-        snapshotUuid,
-        takenAt,
-        sizeBytes,
-        dataBytes,
-        policy,
-        tree,
-        history,
-        sequence,
-        version,
-        group,
-        salvaged);
   }
 }

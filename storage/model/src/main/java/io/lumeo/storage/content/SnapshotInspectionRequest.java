@@ -1,6 +1,7 @@
 package io.lumeo.storage.content;
 
 import io.lumeo.storage.naming.VolumeTags;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///   `copyOut` names, and nothing is written on the host
 /// @param sectorBytes the sector size to present the content with; null for that of the device
 /// @param keepsPrivileges whether the copies keep setuid bits, file capabilities and device nodes
+@RecordBuilder
 public record SnapshotInspectionRequest(
     String snapshot,
     boolean checkFileSystem,
@@ -31,7 +33,8 @@ public record SnapshotInspectionRequest(
     @Nullable Path copyTo,
     @Nullable Path downloadTo,
     @Nullable Integer sectorBytes,
-    boolean keepsPrivileges) {
+    boolean keepsPrivileges)
+    implements SnapshotInspectionRequestRecordBuilder.With {
   /// A guest controls its file sizes, and must not be able to fill the local disk.
   public static final long MAX_DOWNLOAD_BYTES = 256L << 20;
 
@@ -60,15 +63,6 @@ public record SnapshotInspectionRequest(
 
   /// A copy with the [sector size][VolumeTags#sectorSize] that the snapshot's tags record.
   public SnapshotInspectionRequest withSectorSizeIn(Collection<String> tags) {
-    return new SnapshotInspectionRequest(
-        snapshot,
-        checkFileSystem,
-        sentinels,
-        checksums,
-        copyOut,
-        copyTo,
-        downloadTo,
-        VolumeTags.sectorSizeIn(tags).orElse(null),
-        keepsPrivileges);
+    return withSectorBytes(VolumeTags.sectorSizeIn(tags).orElse(null));
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.storage.plan;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.common.text.HumanFormat;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 /// @param expected descriptions of the expected effects
 /// @param notes information for the user, such as rounding, irreversible steps or delays
 /// @param warnings risks that a safety check found without rejecting the change
+@RecordBuilder
 public record Plan(
     String id,
     String system,
@@ -25,7 +27,8 @@ public record Plan(
     List<Step> steps,
     List<String> expected,
     List<String> notes,
-    List<String> warnings) {
+    List<String> warnings)
+    implements PlanRecordBuilder.With {
 
   /// A plan without warnings, as a driver builds it.
   public Plan(
@@ -50,17 +53,7 @@ public record Plan(
 
   /// A copy with an additional warning.
   public Plan withWarning(String warning) {
-    return new Plan(
-        id,
-        system,
-        change,
-        pool,
-        sequence,
-        preconditions,
-        steps,
-        expected,
-        notes,
-        Stream.concat(warnings.stream(), Stream.of(warning)).toList());
+    return withWarnings(Stream.concat(warnings.stream(), Stream.of(warning)).toList());
   }
 
   /// True if there is nothing to do.
@@ -89,21 +82,8 @@ public record Plan(
     }
   }
 
-  /// Returns a copy with the same steps for another change.
-  public Plan withChange(Change change) {
-    return new Plan(
-        id, system, change, pool, sequence, preconditions, steps, expected, notes, warnings);
-  }
-
   /// Returns a copy with other expected results and notes.
   public Plan withExpectedAndNotes(List<String> expected, List<String> notes) {
-    return new Plan(
-        id, system, change, pool, sequence, preconditions, steps, expected, notes, warnings);
-  }
-
-  /// Returns a copy with another storage system name.
-  public Plan withSystem(String system) {
-    return new Plan(
-        id, system, change, pool, sequence, preconditions, steps, expected, notes, warnings);
+    return with().expected(expected).notes(notes).build();
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.storage.Inventory;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param begunAt the start time; null if it has not started
 /// @param stepsDone the number of steps known to be complete
 /// @param loss the [DataLossWarning] text; null if nothing is lost
+@RecordBuilder
 public record PlanView(
     String id,
     String host,
@@ -28,7 +30,8 @@ public record PlanView(
     List<String> expected,
     List<String> notes,
     List<String> warnings,
-    @Nullable String loss) {
+    @Nullable String loss)
+    implements PlanViewRecordBuilder.With {
 
   /// The view of a dry run.
   ///
@@ -49,40 +52,7 @@ public record PlanView(
 
   /// A copy that shows the plan as fully applied.
   public PlanView appliedAt(Instant begun) {
-    return new PlanView(
-        id,
-        host,
-        change,
-        pool,
-        sequence,
-        false,
-        begun,
-        steps.size(),
-        preconditions,
-        steps,
-        expected,
-        notes,
-        warnings,
-        loss);
-  }
-
-  /// Returns a copy with other notes.
-  public PlanView withNotes(List<String> notes) {
-    return new PlanView(
-        id,
-        host,
-        change,
-        pool,
-        sequence,
-        dryRun,
-        begunAt,
-        stepsDone,
-        preconditions,
-        steps,
-        expected,
-        notes,
-        warnings,
-        loss);
+    return with().dryRun(false).begunAt(begun).stepsDone(steps.size()).build();
   }
 
   private static PlanView of(

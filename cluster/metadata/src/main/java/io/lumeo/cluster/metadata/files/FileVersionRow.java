@@ -4,6 +4,7 @@ import io.lumeo.cluster.metadata.kv.KeyValueReader;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 /// @param deleted whether a delete marker superseded it
 /// @param dueMillis its key in [FileTable#EXPIRY], or [#NEVER]
 /// @param trashed as in [FileVersion#trashed]; stored only if set
+@RecordBuilder
 @SuppressWarnings("ArrayRecordComponent") // rows are compared by id
 public record FileVersionRow(
     long id,
@@ -28,7 +30,8 @@ public record FileVersionRow(
     long replacedMillis,
     boolean deleted,
     long dueMillis,
-    boolean trashed) {
+    boolean trashed)
+    implements FileVersionRowRecordBuilder.With {
   static final long NEVER = Long.MAX_VALUE;
 
   public static FileVersionRow of(
@@ -86,59 +89,15 @@ public record FileVersionRow(
   }
 
   public FileVersionRow replacedAt(long millis, boolean byDeleteMarker) {
-    return new FileVersionRow(
-        id,
-        path,
-        modifiedMillis,
-        packed,
-        sizeBytes,
-        deleteMarker,
-        millis,
-        byDeleteMarker,
-        dueMillis,
-        trashed);
+    return with().replacedMillis(millis).deleted(byDeleteMarker).build();
   }
 
   FileVersionRow dueAt(long millis) {
-    return new FileVersionRow(
-        id,
-        path,
-        modifiedMillis,
-        packed,
-        sizeBytes,
-        deleteMarker,
-        replacedMillis,
-        deleted,
-        millis,
-        trashed);
-  }
-
-  FileVersionRow withTrashed(boolean isTrashed) {
-    return new FileVersionRow(
-        id,
-        path,
-        modifiedMillis,
-        packed,
-        sizeBytes,
-        deleteMarker,
-        replacedMillis,
-        deleted,
-        dueMillis,
-        isTrashed);
+    return withDueMillis(millis);
   }
 
   FileVersionRow withMetadata(SortedMap<String, String> metadata) {
-    return new FileVersionRow(
-        id,
-        path,
-        modifiedMillis,
-        pack(etag(), metadata),
-        sizeBytes,
-        deleteMarker,
-        replacedMillis,
-        deleted,
-        dueMillis,
-        trashed);
+    return withPacked(pack(etag(), metadata));
   }
 
   String etag() {

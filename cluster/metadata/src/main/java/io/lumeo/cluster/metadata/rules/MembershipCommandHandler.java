@@ -184,17 +184,7 @@ public final class MembershipCommandHandler {
     for (var other : tables.nodes.values()) {
       var old = other.status();
       if (other != node && old.address().equals(node.status().address())) {
-        other.space.updateStatus(
-            new DatanodeStatus(
-                old.node(),
-                "",
-                old.host(),
-                old.zone(),
-                old.incarnation(),
-                old.version(),
-                old.thinUsedBytes(),
-                old.disks(),
-                old.performance()));
+        other.space.updateStatus(old.withAddress(""));
       }
     }
   }

@@ -2,6 +2,7 @@ package io.lumeo.cluster.protocol.files;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.common.json.OmitIfNull;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param latest whether the path has no later version or delete marker
 /// @param trashed true if it was deleted, or marks a deletion, while no versions were kept;
 ///   otherwise null. S3 does not show it even if versioning is enabled later
+@RecordBuilder
 public record FileVersion(
     long id,
     String path,
@@ -23,7 +25,8 @@ public record FileVersion(
     SortedMap<String, String> metadata,
     boolean deleteMarker,
     boolean latest,
-    @OmitIfNull @Nullable Boolean trashed) {
+    @OmitIfNull @Nullable Boolean trashed)
+    implements FileVersionRecordBuilder.With {
   /// The maximum length of a path in UTF-8.
   public static final int MAX_PATH_BYTES = 1024;
 
@@ -41,11 +44,6 @@ public record FileVersion(
       boolean deleteMarker,
       boolean latest) {
     this(id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, null);
-  }
-
-  public FileVersion withTrashed(@Nullable Boolean trashed) {
-    return new FileVersion(
-        id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, trashed);
   }
 
   public static ClusterException notFound(long id) {

@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param problems most urgent first; see [ClusterProblemFactory]
 /// @param versions the version that each node last reported to the leader; empty if stale
 /// @param datanodeStats statistics of the datanodes whose heartbeats reach the leader
+@RecordBuilder
 public record ClusterStatus(
     String uuid,
     boolean stale,
@@ -32,7 +34,8 @@ public record ClusterStatus(
     RepairStatus healing,
     List<Problem> problems,
     List<NodeVersion> versions,
-    List<DatanodeStats> datanodeStats) {
+    List<DatanodeStats> datanodeStats)
+    implements ClusterStatusRecordBuilder.With {
 
   /// Whether all data is fully replicated and no action is required. All interfaces use this
   /// definition of cluster health.
@@ -51,28 +54,6 @@ public record ClusterStatus(
   /// started.
   public List<Problem> informationalProblems() {
     return problems.stream().filter(this::isInformational).toList();
-  }
-
-  /// Returns a copy with other node versions and problems.
-  public ClusterStatus withVersionsAndProblems(List<NodeVersion> versions, List<Problem> problems) {
-    return new ClusterStatus(
-        uuid,
-        stale,
-        geometry,
-        timings,
-        masters,
-        datanodes,
-        gateways,
-        space,
-        healing,
-        problems,
-        versions,
-        datanodeStats);
-  }
-
-  /// Returns a copy with other problems.
-  public ClusterStatus withProblems(List<Problem> problems) {
-    return withVersionsAndProblems(versions, problems);
   }
 
   private boolean isInformational(Problem problem) {

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.protocol.status;
 
 import io.lumeo.common.json.OmitIfNull;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import org.jspecify.annotations.Nullable;
 
 /// A datanode's WAL mode and recent latencies. The leader keeps only the latest values, in memory.
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param roundTripMicros the minimum round-trip time of recent heartbeats
 /// @param throttled true if writers have waited for a demotion from its performance tier within the
 ///   last minute, else null; since protocol 1.4
+@RecordBuilder
 public record DatanodeStats(
     String node,
     boolean asyncWal,
@@ -23,7 +25,8 @@ public record DatanodeStats(
     long readWaitMicros,
     long writeWaitMicros,
     long roundTripMicros,
-    @OmitIfNull @Nullable Boolean throttled) {
+    @OmitIfNull @Nullable Boolean throttled)
+    implements DatanodeStatsRecordBuilder.With {
   /// Creates the statistics of a datanode that does not throttle writers.
   public DatanodeStats(
       String node,
@@ -42,18 +45,5 @@ public record DatanodeStats(
         writeWaitMicros,
         roundTripMicros,
         null);
-  }
-
-  /// Returns a copy that says whether the datanode throttles writers.
-  public DatanodeStats withThrottled(@Nullable Boolean throttled) {
-    return new DatanodeStats(
-        node,
-        asyncWal,
-        slowestDisk,
-        diskMicros,
-        readWaitMicros,
-        writeWaitMicros,
-        roundTripMicros,
-        throttled);
   }
 }

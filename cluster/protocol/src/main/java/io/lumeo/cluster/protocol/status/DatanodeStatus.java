@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol.status;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param performance the performance tier as it limits placement and pinning; null if none of its
 ///   disks is online. Since protocol 1.4, its thin usage omits what the capacity tier has space
 ///   for; [#tier] has all of it
+@RecordBuilder
 public record DatanodeStatus(
     String node,
     String address,
@@ -22,13 +24,8 @@ public record DatanodeStatus(
     long version,
     long thinUsedBytes,
     List<DiskStatus> disks,
-    @Nullable TierUsage performance) {
-
-  /// Returns a copy with another usage of the performance tier.
-  public DatanodeStatus withPerformance(@Nullable TierUsage performance) {
-    return new DatanodeStatus(
-        node, address, host, zone, incarnation, version, thinUsedBytes, disks, performance);
-  }
+    @Nullable TierUsage performance)
+    implements DatanodeStatusRecordBuilder.With {
 
   /// Returns the usage of the performance tier, which is zero if all its disks have failed. Empty
   /// if the datanode has no such disk.

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.protocol.status;
 
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param lostSegments the segments that no datanode has, but files still refer to; since protocol
 ///   1.3
 /// @param expiryPaused whether nothing is deleted by age; null before protocol 1.3
+@RecordBuilder
 public record MasterRestoreReport(
     @Nullable Instant finishedAt,
     List<String> waitReasons,
@@ -29,7 +31,8 @@ public record MasterRestoreReport(
     List<String> staleDatanodes,
     List<String> suspendedKeys,
     List<Long> lostSegments,
-    @Nullable Boolean expiryPaused) {
+    @Nullable Boolean expiryPaused)
+    implements MasterRestoreReportRecordBuilder.With {
   /// The maximum length of `missingFiles`.
   public static final int MAX_MISSING_FILES = 1000;
 
@@ -37,21 +40,6 @@ public record MasterRestoreReport(
   /// untouched until it is discarded, which loses only those files.
   public List<String> heldSegments() {
     return volumes.stream().map(ChangedVolume::name).filter(FileSegment::isHidden).toList();
-  }
-
-  /// Returns this report with other missing files.
-  public MasterRestoreReport withMissingFiles(List<String> paths) {
-    return new MasterRestoreReport(
-        finishedAt,
-        waitReasons,
-        reportedDatanodes,
-        volumes,
-        paths,
-        orphans,
-        staleDatanodes,
-        suspendedKeys,
-        lostSegments,
-        expiryPaused);
   }
 
   /// A volume, snapshot or [FileSegment] volume that has changed since the backup.

@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param fewestReplicas the lowest number of current replicas up among its extents
 /// @param holders null if it never had one, or from a master before protocol 1.3
 /// @param tier null if none of its data is known to be in a performance tier; since protocol 1.4
+@RecordBuilder
 public record VolumeInfo(
     String uuid,
     String name,
@@ -39,7 +41,8 @@ public record VolumeInfo(
     @Nullable String gateway,
     int fewestReplicas,
     @OmitIfNull @Nullable VolumeHolders holders,
-    @OmitIfNull @Nullable TierShare tier) {
+    @OmitIfNull @Nullable TierShare tier)
+    implements VolumeInfoRecordBuilder.With {
 
   /// The part of a volume's data that is in a performance tier. Both sizes include all replicas,
   /// and the data that it shares with other volumes.
@@ -48,28 +51,6 @@ public record VolumeInfo(
     public double ratio() {
       return (double) performanceBytes / Math.max(1, totalBytes);
     }
-  }
-
-  /// Returns a copy with its share in the performance tier.
-  public VolumeInfo withTier(@Nullable TierShare tier) {
-    return new VolumeInfo(
-        uuid,
-        name,
-        snapshot,
-        trashed,
-        sizeBytes,
-        options,
-        origin,
-        createdAt,
-        tags,
-        sharedBytes,
-        uniqueBytes,
-        mappedBytes,
-        debtBytes,
-        gateway,
-        fewestReplicas,
-        holders,
-        tier);
   }
 
   /// Its holders, never null.
