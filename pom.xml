@@ -150,6 +150,8 @@
     <skipUnitTests>${skipTests}</skipUnitTests>
     <skipTests>false</skipTests>
     <analysis.skip>true</analysis.skip>
+    <!-- A module that uses @RecordBuilder sets this to full. Loading the processor in the others would only cost time. -->
+    <annotation.processing>none</annotation.processing>
     <!-- JaCoCo's prepare-agent replaces this. -->
     <argLine/>
     <!-- Most tests are too short to benefit from C2. Modules with CPU-heavy tests set this to second.compiler. -->
@@ -733,6 +735,7 @@
             <execution>
               <id>default-compile</id>
               <configuration>
+                <proc>${annotation.processing}</proc>
                 <annotationProcessorPaths>
                   <path>
                     <groupId>io.soabase.record-builder</groupId>

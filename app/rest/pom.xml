@@ -12,6 +12,7 @@
   <artifactId>rest</artifactId>
   <description>HTTP resources and their JSON, metrics.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
   </properties>
   <dependencies>

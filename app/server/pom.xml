@@ -11,6 +11,9 @@
   </parent>
   <artifactId>server</artifactId>
   <description>The process: configuration, wiring, start, stop.</description>
+  <properties>
+    <annotation.processing>full</annotation.processing>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>

@@ -12,6 +12,7 @@
   <artifactId>commands</artifactId>
   <description>Runs programs locally or over SSH, with an argument vector and a timeout.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

@@ -12,6 +12,7 @@
   <artifactId>datanode</artifactId>
   <description>Keeps replicas: write sessions, fencing, copying from other datanodes, the scrub.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
   </properties>
   <dependencies>

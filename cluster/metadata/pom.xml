@@ -12,6 +12,7 @@
   <artifactId>metadata</artifactId>
   <description>The masters' state machine: volumes, extents, leases, placement and space, as a pure function.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -12,6 +12,7 @@
   <artifactId>node</artifactId>
   <description>The processes of a cluster: configuration, wiring, start and stop.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
   </properties>
   <dependencies>

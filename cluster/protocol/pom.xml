@@ -11,6 +11,9 @@
   </parent>
   <artifactId>protocol</artifactId>
   <description>The messages of a cluster, and the interfaces through which time, the network and consensus come in.</description>
+  <properties>
+    <annotation.processing>full</annotation.processing>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>

@@ -12,6 +12,7 @@
   <artifactId>ceph</artifactId>
   <description>The RBD images of a Ceph cluster as a storage system.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

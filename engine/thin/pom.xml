@@ -12,6 +12,7 @@
   <artifactId>thin</artifactId>
   <description>Pools, thin devices and snapshots in the dm-thin format.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tests.compiler>${second.compiler}</tests.compiler>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

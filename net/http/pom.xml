@@ -11,6 +11,9 @@
   </parent>
   <artifactId>http</artifactId>
   <description>The HTTP server and client: routes, authentication, error responses, OpenAPI and limits.</description>
+  <properties>
+    <annotation.processing>full</annotation.processing>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.httpcomponents.client5</groupId>

@@ -12,6 +12,7 @@
   <artifactId>nbd</artifactId>
   <description>The NBD protocol: a server for any BlockDevice, and a client.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

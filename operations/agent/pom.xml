@@ -12,6 +12,7 @@
   <artifactId>agent</artifactId>
   <description>The change pipeline, and the daemon that runs policies and monitors systems.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -12,6 +12,7 @@
   <artifactId>alerts</artifactId>
   <description>Alert rules, silences, notification channels and metrics.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -12,6 +12,7 @@
   <artifactId>audit</artifactId>
   <description>The hash-chained audit log.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

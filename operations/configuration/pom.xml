@@ -12,6 +12,7 @@
   <artifactId>configuration</artifactId>
   <description>The YAML configuration: parsing, validation, schema and history.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

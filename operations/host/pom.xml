@@ -11,6 +11,9 @@
   </parent>
   <artifactId>host</artifactId>
   <description>Attaches, mounts and supervises volumes on this host.</description>
+  <properties>
+    <annotation.processing>full</annotation.processing>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>

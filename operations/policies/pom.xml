@@ -12,6 +12,7 @@
   <artifactId>policies</artifactId>
   <description>Schedules, retention, auto-extension and admission, as pure functions.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -12,6 +12,7 @@
   <artifactId>reports</artifactId>
   <description>Capacity and health reports in HTML and Markdown.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

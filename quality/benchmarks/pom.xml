@@ -69,6 +69,7 @@
           <execution>
             <id>default-compile</id>
             <configuration>
+              <proc>full</proc>
               <annotationProcessorPaths combine.children="append">
                 <path>
                   <groupId>org.openjdk.jmh</groupId>

@@ -12,6 +12,7 @@
   <artifactId>copies</artifactId>
   <description>Incremental snapshot replication between systems, and backups in restic repositories.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>

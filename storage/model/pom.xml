@@ -12,6 +12,7 @@
   <artifactId>storage</artifactId>
   <description>The model that all storage is seen through: systems, pools, volumes, snapshots, changes and plans.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>
