@@ -93,6 +93,8 @@ public record SnapshotService(ServiceContext context) {
               .outcome()
               .<JobActionResult>map(JobActionResult.Done::new)
               .orElseGet(() -> new JobActionResult.DryRun(result.plan())));
+    } catch (StorageException.InvalidArgument usage) {
+      throw usage; // such as a missing confirmation, which is no result of the rollback
     } catch (StorageException failure) {
       return found.report(JobActionResult.of(failure));
     }
