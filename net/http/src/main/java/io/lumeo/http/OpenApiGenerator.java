@@ -185,7 +185,7 @@ public final class OpenApiGenerator {
           properties.put(JsonRecordMapper.TYPE, Map.of("type", "string", "enum", List.of(name)));
           required.add(JsonRecordMapper.TYPE);
         });
-    for (var component : record.getRecordComponents()) {
+    for (var component : JsonRecordMapper.fieldComponents(record)) {
       var field = info.fieldName().apply(component.getName());
       properties.put(field, property(component));
       if (!JsonRecordMapper.isOptional(component)) {

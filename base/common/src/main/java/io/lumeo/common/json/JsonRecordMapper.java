@@ -12,8 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The object mapper: binds records to and from the trees of [Json], by reflection. Journals,
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// | --- | --- |
 /// | record | an object with a field for each component |
 /// | record of a sealed interface | the same, with `"type": "extend-volume"` first |
+/// | [Flatten] component | its fields, in the enclosing object |
 /// | enum | its [#enumName] |
 /// | `Instant`, `LocalDate`, `Duration` | ISO 8601 text |
 /// | `Path` | text |
@@ -70,7 +73,9 @@ public final class JsonRecordMapper {
     type.typeName().ifPresent(name -> tree.put(TYPE, name));
     for (var component : type.componentList()) {
       var value = component.valueIn(item);
-      if (value != null || !component.declaration().isAnnotationPresent(OmitIfNull.class)) {
+      if (component.isFlattened()) {
+        tree.putAll(fields((Record) Objects.requireNonNull(value)));
+      } else if (value != null || !component.declaration().isAnnotationPresent(OmitIfNull.class)) {
         tree.put(component.name(), toTree(value));
       }
     }
@@ -163,6 +168,17 @@ public final class JsonRecordMapper {
       records.addAll(permitted.isSealed() ? subtypes(permitted) : List.of(permitted));
     }
     return records;
+  }
+
+  /// The components that become the fields of a record's object, with the [flattened][Flatten] ones
+  /// replaced by their own.
+  public static List<RecordComponent> fieldComponents(Class<?> record) {
+    return Stream.of(record.getRecordComponents())
+        .flatMap(component ->
+            component.isAnnotationPresent(Flatten.class)
+                ? fieldComponents(component.getType()).stream()
+                : Stream.of(component))
+        .toList();
   }
 
   /// The value of [#TYPE] for a record; empty if it implements no sealed interface.

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Cached reflection data of a record class. The JDK creates new accessors on every call, which
@@ -35,7 +36,12 @@ record RecordReflectionCache(
 
   /// @param label its name in messages: `field 'tags'`
   record Component(
-      RecordComponent declaration, String name, Type type, Method accessor, String label) {
+      RecordComponent declaration,
+      String name,
+      Type type,
+      Method accessor,
+      String label,
+      boolean isFlattened) {
     @Nullable Object valueIn(Record item) {
       try {
         return accessor.invoke(item);
@@ -79,8 +85,20 @@ record RecordReflectionCache(
       components.put(
           name,
           new Component(
-              declared[i], name, declared[i].getGenericType(), accessor, "field '" + name + "'"));
+              declared[i],
+              name,
+              declared[i].getGenericType(),
+              accessor,
+              "field '" + name + "'",
+              declared[i].isAnnotationPresent(Flatten.class)));
       parameters[i] = declared[i].getType();
+    }
+    if (components.values().stream().anyMatch(Component::isFlattened)) {
+      var fields =
+          JsonRecordMapper.fieldComponents(type).stream().map(RecordComponent::getName).toList();
+      if (Set.copyOf(fields).size() < fields.size()) {
+        throw new IllegalStateException(type + " has two fields of one name: " + fields);
+      }
     }
     var typeName = typeName(type);
     if (typeName.isPresent() && components.containsKey(JsonRecordMapper.TYPE)) {

@@ -3,6 +3,7 @@ package io.lumeo.common.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.lang.reflect.RecordComponent;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -154,5 +155,28 @@ class JsonRecordMapperTest {
 
   private static @Nullable Object read(String json) throws InvalidJsonException {
     return Json.read(json.getBytes(StandardCharsets.UTF_8));
+  }
+
+  record Dimensions(int width, @Nullable Integer height) {}
+
+  record Box(String name, @Flatten Dimensions dimensions, boolean isOpen) {}
+
+  record Ambiguous(int width, @Flatten Dimensions dimensions) {}
+
+  @Test
+  void flattenedComponentsBecomeFieldsOfTheEnclosingObject() {
+    var fields = JsonRecordMapper.fields(new Box("a", new Dimensions(2, null), true));
+
+    assertThat(fields.keySet()).containsExactly("name", "width", "height", "isOpen");
+    assertThat(fields).containsEntry("width", 2).containsEntry("height", null);
+    assertThat(JsonRecordMapper.fieldComponents(Box.class))
+        .map(RecordComponent::getName)
+        .containsExactlyElementsOf(fields.keySet());
+  }
+
+  @Test
+  void aFlattenedFieldCannotHideAnother() {
+    assertThatThrownBy(() -> JsonRecordMapper.fields(new Ambiguous(1, new Dimensions(2, 3))))
+        .hasMessageContaining("two fields of one name");
   }
 }
