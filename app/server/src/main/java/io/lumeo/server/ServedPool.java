@@ -262,9 +262,14 @@ public final class ServedPool implements Closeable {
   private final class NbdClients implements NbdExportController {
     @Override
     public List<NbdExportView> exports() {
+      return exports(volumes.list());
+    }
+
+    @Override
+    public List<NbdExportView> exports(List<ThinVolume> among) {
       var clients = clients();
       var io = io();
-      return volumes.list().stream()
+      return among.stream()
           .filter(volume -> PoolNbdExports.isListed(volume) || clients.containsKey(volume.id()))
           .map(volume ->
               view(

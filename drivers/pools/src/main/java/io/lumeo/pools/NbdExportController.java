@@ -18,6 +18,13 @@ public interface NbdExportController {
   /// @throws IOException if they cannot be listed
   List<NbdExportView> exports() throws IOException;
 
+  /// Returns those of [#exports()] that export one of these volumes, and possibly others.
+  ///
+  /// @throws IOException if they cannot be listed
+  default List<NbdExportView> exports(List<ThinVolume> among) throws IOException {
+    return exports();
+  }
+
   /// Returns a volume's export. Unlike [#exports], a server includes snapshots without clients.
   ///
   /// @throws IOException if the exports cannot be listed

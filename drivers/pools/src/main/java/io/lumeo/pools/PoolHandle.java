@@ -24,13 +24,11 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// A handle to a pool that is open in this process: the engine's [ThinVolumeManager] and their NBD
 /// server.
@@ -52,10 +50,21 @@ public class PoolHandle implements Closeable {
   private final ThinVolumeManager volumes;
   private final NbdExportController exportController;
 
+  /// Shared with the views of this handle.
+  private final AtomicReference<VolumeIndex> index;
+
   /// Takes ownership of the pool and closes it with this handle.
   public PoolHandle(ThinVolumeManager volumes, NbdExportController exportController) {
+    this(volumes, exportController, new AtomicReference<>(VolumeIndex.EMPTY));
+  }
+
+  private PoolHandle(
+      ThinVolumeManager volumes,
+      NbdExportController exportController,
+      AtomicReference<VolumeIndex> index) {
     this.volumes = volumes;
     this.exportController = exportController;
+    this.index = index;
   }
 
   /// Opens an unserved pool, read-only if its file system is read-only.
@@ -71,7 +80,7 @@ public class PoolHandle implements Closeable {
 
   /// A view of this pool whose close leaves it open.
   public PoolHandle nonClosingView() {
-    return new PoolHandle(volumes, exportController) {
+    return new PoolHandle(volumes, exportController, index) {
       @Override
       public void close() {}
     };
@@ -83,21 +92,23 @@ public class PoolHandle implements Closeable {
 
   /// Volumes, clones and snapshots, by name.
   public List<ThinVolume> list() {
-    return volumes.list().stream().sorted(Comparator.comparing(ThinVolume::name)).toList();
+    return index().all().stream().map(IndexedVolume::volume).toList();
+  }
+
+  /// The current volumes. Concurrent callers may leave an older index, which the next one updates.
+  VolumeIndex index() {
+    var current = index.get().updated(volumes);
+    index.set(current);
+    return current;
   }
 
   /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
-  ///
-  /// @throws IOException if the pool cannot be read
-  public static NbdExportNameResolver exportNames(ThinVolumeManager volumes) throws IOException {
-    var index = new PoolState.VolumeIndex(volumes.list(), volumes::uuid, Map.of());
-    return new PoolState(
-            new PoolHandle(volumes, NbdExportController.NONE).summary(),
-            index,
-            List.of(),
-            Map.of(),
-            Instant.EPOCH)
-        .exportNames();
+  public static NbdExportNameResolver exportNames(ThinVolumeManager volumes) {
+    return VolumeIndex.EMPTY.updated(volumes).exportNames();
+  }
+
+  List<NbdExportView> exports(List<ThinVolume> among) throws IOException {
+    return exportController.exports(among);
   }
 
   /// Returns the NBD exports; empty if no server is running.
@@ -127,7 +138,7 @@ public class PoolHandle implements Closeable {
   ///
   /// @throws IOException if the name is ambiguous or the pool cannot be read
   public Optional<NbdExportView> export(String name) throws IOException {
-    var found = exportNames(volumes()).find(name);
+    var found = index().exportNames().find(name);
     return found.isEmpty() ? Optional.empty() : export(volumes().get(found.get().storedName()));
   }
 
@@ -135,12 +146,12 @@ public class PoolHandle implements Closeable {
     return exportController.export(volume);
   }
 
-  /// The pool's details. Unlike [#summary] this passes over all volumes.
+  /// The pool's details.
   ///
   /// @throws IOException if the pool cannot be read
   public ThinPoolView pool() throws IOException {
     var summary = summary();
-    var capacity = volumes.capacity();
+    var totals = index().totals();
     var status = summary.status();
     var options = summary.options();
     var extension = options.autoExtension();
@@ -173,16 +184,20 @@ public class PoolHandle implements Closeable {
         extension == null ? null : extension.limitBytes(),
         percentages == null ? null : percentages.thresholdPercent(),
         percentages == null ? null : percentages.stepPercent(),
-        capacity.volumeCount(),
-        capacity.snapshotCount(),
-        capacity.virtualBytes(),
-        capacity.overProvisioning(),
-        capacity.overProvisioningWithoutSnapshots(),
+        totals.all() - totals.snapshots(),
+        totals.snapshots(),
+        saturated(totals.virtualBytes()),
+        (double) saturated(totals.virtualBytes()) / status.dataTotalBytes(),
+        (double) saturated(totals.provisionedBytes()) / status.dataTotalBytes(),
         status.snapshotTime(),
         status.snapshotTicksLeft(),
         status.heldRoot(),
         summary.sequence(),
         summary.uuid());
+  }
+
+  private static long saturated(BigInteger bytes) {
+    return bytes.min(BigInteger.valueOf(Long.MAX_VALUE)).longValueExact();
   }
 
   PoolSummary summary() throws IOException {

@@ -4,6 +4,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolContents;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
@@ -17,7 +18,7 @@ import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
-import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.ThinDeviceId;
@@ -28,9 +29,11 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +74,9 @@ final class PoolInventoryMapper {
   /// The health shared by all volumes.
   private final HealthStatus health;
 
+  /// Null if the pool has no exports.
+  private final @Nullable UnaryOperator<String> addressOfPath;
+
   /// Built for the first address.
   private @Nullable NbdExportNameResolver exportNames;
 
@@ -79,34 +85,67 @@ final class PoolInventoryMapper {
   /// Also has what a scrub has found.
   private final Map<ThinDeviceId, List<VolumeRange>> damagedRanges = new HashMap<>();
 
-  private PoolInventoryMapper(PoolState state, Function<ThinVolume, List<VolumeDamage>> damageOf) {
-    for (var volume : state.volumes()) {
+  private final List<Volume> volumes = new ArrayList<>();
+
+  PoolInventoryMapper(PoolState state, Function<ThinVolume, List<VolumeDamage>> damageOf) {
+    for (var one : state.selected()) {
+      var volume = one.volume();
       var found = damageOf.apply(volume);
       if (!found.isEmpty()) {
         damage.put(volume.id(), found);
       }
-      var ranges =
-          VolumeRange.union(
-              DamageMark.ranges(DamageMark.in(volume.tags())), VolumeDamage.ranges(found));
-      if (!ranges.isEmpty()) {
-        damagedRanges.put(volume.id(), ranges);
+      if (one.isDamaged() || !found.isEmpty()) {
+        damagedRanges.put(
+            volume.id(), VolumeRange.union(one.markedDamage(), VolumeDamage.ranges(found)));
       }
     }
     this.state = state;
+    this.addressOfPath =
+        state.exportAddress() == null ? null : withOtherPath(state.exportAddress());
     var ofPool = state.pool().health();
     this.health = ofPool.state() == HealthStatus.State.FAILED ? ofPool : HealthStatus.ok();
   }
 
-  static Inventory of(
-      String system, PoolState state, Function<ThinVolume, List<VolumeDamage>> damageOf) {
-    var mapping = new PoolInventoryMapper(state, damageOf);
+  /// Returns the inventory. Call it once.
+  ///
+  /// @param contents null if the state is complete
+  /// @param earlier the mapper of the last complete inventory, whose unchanged rows are reused; its
+  ///   readers then compare them by identity, and an idle server allocates few
+  Inventory inventory(
+      String system, @Nullable PoolContents contents, @Nullable PoolInventoryMapper earlier) {
+    var reusable = earlier != null && differsOnlyInUsage(earlier) ? earlier : null;
+    for (var one : state.selected()) {
+      volumes.add(
+          reusable != null && isUnchanged(one.volume().id(), reusable.state)
+              ? reusable.volumes.get(volumes.size())
+              : volume(one).resolveAlias());
+    }
     return new Inventory(
         system,
         state.takenAt(),
-        List.of(mapping.pool()),
-        state.volumes().stream().map(mapping::volume).map(Volume::resolveAlias).toList(),
+        List.of(pool()),
+        Collections.unmodifiableList(volumes),
         List.of(),
-        List.of());
+        List.of(),
+        false,
+        contents == null ? null : Map.of(state.pool().uuid(), contents));
+  }
+
+  private boolean differsOnlyInUsage(PoolInventoryMapper earlier) {
+    return state.isComplete()
+        && state.index().equals(earlier.state.index())
+        && state.pool().isWritable() == earlier.state.pool().isWritable()
+        && Objects.equals(state.exportAddress(), earlier.state.exportAddress())
+        && state.clients().equals(earlier.state.clients())
+        && health.equals(earlier.health)
+        && damage.equals(earlier.damage);
+  }
+
+  /// A holder can end without a trace in the pool.
+  private boolean isUnchanged(ThinDeviceId id, PoolState earlier) {
+    return Objects.equals(state.details().get(id), earlier.details().get(id))
+        && !state.holders().containsKey(id)
+        && !earlier.holders().containsKey(id);
   }
 
   /// Returns the usage of the pool, followed by that of each volume.
@@ -115,9 +154,9 @@ final class PoolInventoryMapper {
     var mapping = new PoolInventoryMapper(state, damageOf);
     var samples = new ArrayList<UsageSample>();
     samples.add(UsageSample.of(mapping.pool()));
-    for (var volume : state.volumes()) {
-      samples.add(
-          new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health(volume)));
+    for (var one : state.selected()) {
+      var volume = one.volume();
+      samples.add(new UsageSample(one.uuid(), mapping.data(volume), null, mapping.health(volume)));
     }
     return samples;
   }
@@ -135,7 +174,7 @@ final class PoolInventoryMapper {
         pool.sequence(),
         autoExtend(pool),
         new TreeSet<>(),
-        pool.health().isOk() && !damagedRanges.isEmpty()
+        pool.health().isOk() && (state.index().totals().damaged() > 0 || !damagedRanges.isEmpty())
             ? new HealthStatus(HealthStatus.State.WARNING, "the pool has damaged data")
             : pool.health(),
         capabilities(),
@@ -220,11 +259,13 @@ final class PoolInventoryMapper {
     return supported;
   }
 
-  private Volume volume(ThinVolume volume) {
+  private Volume volume(IndexedVolume one) {
+    var volume = one.volume();
     var holders = state.livingHolders(volume);
-    var origin = state.origin(volume);
+    var ref = state.index().ref(one);
+    var origin = ref.origin();
     return new Volume(
-        state.uuid(volume),
+        one.uuid(),
         volume.name(),
         state.pool().uuid(),
         volume.isSnapshot() ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN,
@@ -232,17 +273,17 @@ final class PoolInventoryMapper {
         null,
         data(volume),
         origin,
-        VolumeTags.createdIn(volume.tags()).orElse(volume.createdAt()),
+        one.createdAt(),
         volume.tags(),
         true,
         !state.clients(volume).isEmpty() || !holders.active().isEmpty(),
         volume.isSnapshot(),
         null,
         health(volume),
-        capabilities(volume, origin),
+        capabilities(one, origin),
         RaidLayout.LINEAR,
         new Volume.Attributes(
-            address(volume),
+            one.isInTrash() ? null : address(ref),
             volume.quotaBytes(),
             volume.externalOrigin(),
             null,
@@ -261,33 +302,44 @@ final class PoolInventoryMapper {
             HealthStatus.State.WARNING, "it is damaged at " + DamageMark.describe(found));
   }
 
-  /// Snapshots are served by name but are not listed as exports. So every address is that of the
-  /// first export with the volume's name as its path.
-  private @Nullable String address(ThinVolume volume) {
-    var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
-    if (served == null || VolumeTags.isInTrash(volume.tags())) {
+  /// Snapshots are served by name but are not listed as exports. So every address is that of any
+  /// export, with the volume's name as its path.
+  private @Nullable String address(VolumeRef volume) {
+    if (addressOfPath == null) {
       return null;
     }
     if (exportNames == null) {
-      exportNames = state.exportNames();
+      exportNames =
+          state.isComplete()
+              ? state.index().exportNames()
+              : new NbdExportNameResolver(
+                  state.selected().stream().map(state.index()::ref).toList());
     }
-    return EXPORT_NAME.matcher(served).replaceFirst("$1" + exportNames.uriPath(state.ref(volume)));
+    return addressOfPath.apply(exportNames.uriPath(volume));
+  }
+
+  private static UnaryOperator<String> withOtherPath(String address) {
+    var path = EXPORT_NAME.matcher(address);
+    if (!path.find()) {
+      return _ -> address;
+    }
+    var before = address.substring(0, path.end(1));
+    var after = address.substring(path.end());
+    return other -> before + other + after;
   }
 
   private SpaceUsage data(ThinVolume volume) {
     return usage(volume.sizeBytes(), state.mappedBytes(volume));
   }
 
-  private Set<StorageCapability> capabilities(ThinVolume volume, @Nullable String origin) {
+  private Set<StorageCapability> capabilities(IndexedVolume one, @Nullable String origin) {
     if (!state.pool().isWritable()) {
       return Set.of();
     }
-    if (!volume.isSnapshot()) {
+    if (!one.volume().isSnapshot()) {
       return VOLUME_CAPABILITIES;
     }
-    return origin != null
-            && (VolumeTags.copySourceIn(volume.tags()).isEmpty()
-                || state.volume(origin).isPresent())
+    return origin != null && (!one.isCopy() || state.volume(origin).isPresent())
         ? ROLLBACK_SNAPSHOT_CAPABILITIES
         : SNAPSHOT_CAPABILITIES;
   }

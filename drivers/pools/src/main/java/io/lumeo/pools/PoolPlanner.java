@@ -169,11 +169,6 @@ final class PoolPlanner {
     };
   }
 
-  /// Whether the plan of a change depends on the connected clients.
-  static boolean dependsOnClients(Change change) {
-    return !change.disruptedVolumes().isEmpty() || change instanceof Change.SendPoolMessage;
-  }
-
   /// Whether a change needs the pool's lock. These need none: each is one step that the engine
   /// checks by itself, and none can lose data if another change comes between plan and step.
   static boolean needsLock(Change change) {

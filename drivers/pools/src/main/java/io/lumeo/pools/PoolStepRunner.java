@@ -8,13 +8,13 @@ import io.lumeo.block.StorageException.Unavailable;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanStepRunner;
 import io.lumeo.storage.plan.SizeDiff;
 import io.lumeo.storage.plan.StepFailedException;
-import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -30,12 +30,15 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   private final PoolHandle pool;
   private final InstantSource clock;
   private final PlanId plan;
+  private final Change change;
   private final List<String> messages = new ArrayList<>();
   private final PoolState before;
   private PoolState now;
 
   /// @param before the pool state before the plan
-  PoolStepRunner(PoolHandle pool, InstantSource clock, PlanId plan, PoolState before) {
+  PoolStepRunner(
+      PoolHandle pool, InstantSource clock, PlanId plan, Change change, PoolState before) {
+    this.change = change;
     this.pool = pool;
     this.clock = clock;
     this.plan = plan;
@@ -57,8 +60,7 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
     } catch (StepFailedException failed) {
       throw failed.failure();
     }
-    var touched = prepared.volumes().stream().map(before::get).toList();
-    refreshVolumes(touched, step.action());
+    refresh("read the pool state after applying the change");
     progress.report("done", 1, 1);
     var volumes = new TreeSet<>(prepared.volumes());
     volumes.addAll(createdVolumes());
@@ -71,30 +73,19 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
         effects,
         List.of(),
         null,
-        SizeDiff.between(sizes(before, touched), sizes(now, now.volumes())));
-  }
-
-  /// Rereads the pool and only the volumes affected by the action.
-  private void refreshVolumes(List<ThinVolume> touched, PoolAction action) throws StorageException {
-    var names = new ArrayList<>(action.newNames());
-    if (action instanceof PoolAction.Relabel relabel) {
-      names.add(relabel.newName());
-    } else {
-      touched.forEach(volume -> names.add(volume.name()));
-    }
-    try {
-      now = PoolState.readNamed(names, pool, clock.instant());
-    } catch (IOException e) {
-      throw StorageException.withContext("read the pool state after applying the change", e);
-    }
+        difference());
   }
 
   @Override
   public void refresh() throws StorageException {
+    refresh("read the pool state");
+  }
+
+  private void refresh(String action) throws StorageException {
     try {
-      now = PoolState.read(pool, clock.instant());
+      now = PoolState.read(pool, change, clock.instant());
     } catch (IOException e) {
-      throw StorageException.withContext("read the pool state", e);
+      throw StorageException.withContext(action, e);
     }
   }
 
@@ -191,9 +182,10 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
 
   @Override
   public Collection<String> createdVolumes() {
-    return now.volumes().stream()
-        .filter(volume -> volume.tags().contains(VolumeTags.planTag(plan)))
-        .map(now::uuid)
+    return now.selected().stream()
+        .filter(one -> one.volume().tags().contains(VolumeTags.planTag(plan)))
+        .map(IndexedVolume::uuid)
+        .distinct()
         .toList();
   }
 
@@ -215,16 +207,16 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
 
   @Override
   public SizeDiff difference() {
-    return SizeDiff.between(sizes(before, before.volumes()), sizes(now, now.volumes()));
+    return SizeDiff.between(sizes(before), sizes(now));
   }
 
-  private static SortedMap<String, Long> sizes(PoolState state, List<ThinVolume> volumes) {
+  private static SortedMap<String, Long> sizes(PoolState state) {
     var sizes = new TreeMap<String, Long>();
     var pool = state.pool();
     sizes.put(SizeDiff.SEQUENCE, pool.sequence());
     sizes.put(pool.uuid(), pool.status().dataTotalBytes());
     sizes.put(pool.uuid() + " metadata", pool.status().metadataTotalBytes());
-    volumes.forEach(volume -> sizes.put(state.uuid(volume), volume.sizeBytes()));
+    state.selected().forEach(one -> sizes.put(one.uuid(), one.volume().sizeBytes()));
     return sizes;
   }
 }

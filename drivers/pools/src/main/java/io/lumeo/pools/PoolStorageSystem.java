@@ -9,6 +9,7 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.pools.SharedPoolConnection.PoolTask;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.ScrubAccess;
@@ -31,7 +32,6 @@ import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.iostat.IoSample;
-import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -53,11 +53,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -97,8 +95,11 @@ public final class PoolStorageSystem
   private final InstantSource clock;
   private final RandomGenerator random;
 
-  /// The last full read of the pool.
+  /// The latest read of the pool, with the usage and clients of the last complete one.
   private volatile @Nullable PoolState lastState;
+
+  /// That of the last complete inventory.
+  private volatile @Nullable PoolInventoryMapper lastMapper;
 
   private final SharedPoolConnection connections;
   private final Duration clientGrace;
@@ -185,7 +186,22 @@ public final class PoolStorageSystem
 
   @Override
   public Inventory inventory() throws StorageException {
-    return withPool(pool -> PoolInventoryMapper.of(name, readState(pool), pool::damage));
+    return inventory(InventoryScope.ALL);
+  }
+
+  @Override
+  public Inventory inventory(InventoryScope scope) throws StorageException {
+    return withPool(pool -> {
+      var state = readState(pool, scope);
+      var mapper = new PoolInventoryMapper(state, pool::damage);
+      if (!state.isComplete()) {
+        var contents = state.index().totals().toContents(pool.volumes().mayShareBlocks());
+        return mapper.inventory(name, contents, null);
+      }
+      var inventory = mapper.inventory(name, null, lastMapper);
+      lastMapper = mapper;
+      return inventory;
+    });
   }
 
   @Override
@@ -204,7 +220,7 @@ public final class PoolStorageSystem
       if (pool.summary().uuid().equals(uuid)) {
         return JsonRecordMapper.fields(pool.pool());
       }
-      var state = readState(pool);
+      var state = readState(pool, InventoryScope.of(uuid));
       var volume = PoolChangeValidator.requireVolume(state, uuid);
       return JsonRecordMapper.fields(
           new VolumeDetails(volume.id().value(), state.snapshotTime(volume)));
@@ -216,7 +232,8 @@ public final class PoolStorageSystem
 
   @Override
   public List<UsageSample> usage() throws StorageException {
-    return withPool(pool -> PoolInventoryMapper.usage(readState(pool), pool::damage));
+    return withPool(
+        pool -> PoolInventoryMapper.usage(readState(pool, InventoryScope.ALL), pool::damage));
   }
 
   @Override
@@ -260,15 +277,12 @@ public final class PoolStorageSystem
   private static Map<String, Long> countFreed(
       PoolHandle pool, PoolState state, Map<String, Set<String>> sets, ProgressMonitor progress)
       throws StorageException {
-    var byUuid = new HashMap<String, ThinVolume>();
-    state.volumes().forEach(volume -> byUuid.put(state.uuid(volume), volume));
     var bytes = new LinkedHashMap<String, Long>();
     for (var set : sets.entrySet()) {
-      if (!byUuid.keySet().containsAll(set.getValue())) {
+      if (set.getValue().stream().anyMatch(uuid -> state.volume(uuid).isEmpty())) {
         continue;
       }
-      var members =
-          set.getValue().stream().map(uuid -> Objects.requireNonNull(byUuid.get(uuid))).toList();
+      var members = set.getValue().stream().map(state::get).toList();
       var ids = members.stream().map(ThinVolume::id).collect(Collectors.toSet());
       var volume = members.getFirst();
       var action = "compute the exclusive space of '%s'".formatted(volume.name());
@@ -468,45 +482,25 @@ public final class PoolStorageSystem
     });
   }
 
-  private PoolState readState() throws StorageException {
-    return withPool(this::readState);
+  /// Reads a state in which to look up volumes.
+  private PoolState readState(PoolHandle pool) throws StorageException {
+    return readState(pool, InventoryScope.POOLS);
   }
 
-  private PoolState readState(PoolHandle pool) throws StorageException {
+  private PoolState readState(PoolHandle pool, InventoryScope scope) throws StorageException {
     try {
-      var state = PoolState.read(pool, clock.instant());
-      lastState = state;
+      var state = PoolState.read(pool, scope, clock.instant());
+      var last = lastState;
+      lastState = last == null || state.isComplete() ? state : state.withUsageOf(last);
       return state;
     } catch (IOException e) {
       throw StorageException.withContext("read the pool state", e);
     }
   }
 
-  /// Returns the state needed to plan a change. Volumes are listed only if they have changed, and
-  /// never for a snapshot of a known volume.
   private PoolState stateFor(Change change, PoolHandle pool) throws StorageException {
-    var last = lastState;
-    if (last == null) {
-      return readState(pool);
-    }
     try {
-      // Policies take many snapshots in a row, and each moves the sequence.
-      if (change instanceof Change.CreateSnapshot one && last.volume(one.volume()).isPresent()) {
-        var names =
-            List.of(
-                last.get(one.volume()).name(),
-                one.name(),
-                SnapshotAliasMapper.alias(one.volume(), one.name()));
-        var few = PoolState.readNamed(names, pool, clock.instant());
-        if (few.volume(one.volume()).isPresent()) {
-          return few;
-        }
-      }
-      var state = last.refreshed(pool, PoolPlanner.dependsOnClients(change), clock.instant());
-      if (state.pool().sequence() != last.pool().sequence()) {
-        lastState = state;
-      }
-      return state;
+      return PoolState.read(pool, change, clock.instant());
     } catch (IOException e) {
       throw StorageException.withContext("read the pool state", e);
     }
@@ -540,14 +534,6 @@ public final class PoolStorageSystem
 
   @Override
   public Plan plan(Change change) throws StorageException {
-    // A snapshot needs only three names, which are always reread.
-    return change instanceof Change.CreateSnapshot
-        ? planFromCachedState(change)
-        : plan(readState(), change);
-  }
-
-  @Override
-  public Plan planFromCachedState(Change change) throws StorageException {
     return plan(withPool(pool -> stateFor(change, pool)), change);
   }
 
@@ -608,7 +594,8 @@ public final class PoolStorageSystem
       ProgressMonitor progress)
       throws StorageException {
     return prepared.steps().size() == 1
-        ? new PoolStepRunner(pool, clock, new PlanId(prepared.plan().id()), state)
+        ? new PoolStepRunner(
+                pool, clock, new PlanId(prepared.plan().id()), prepared.plan().change(), state)
             .runSingle(prepared, progress)
         : execution(pool, progress, PlanJournalEntry.begin(prepared, clock.instant()), state).run();
   }
@@ -618,7 +605,9 @@ public final class PoolStorageSystem
       ProgressMonitor progress,
       PlanJournalEntry<PoolPlanStep> entry,
       PoolState state) {
-    var steps = new PoolStepRunner(pool, clock, new PlanId(entry.id()), state);
+    var steps =
+        new PoolStepRunner(
+            pool, clock, new PlanId(entry.id()), entry.draft().plan().change(), state);
     return new PlanExecutor<>(steps, journal, progress, entry);
   }
 
@@ -691,7 +680,7 @@ public final class PoolStorageSystem
         return PlanOutcome.alreadyFinished(plan.id());
       }
       return changePool(pool -> {
-        var state = readState(pool);
+        var state = stateFor(plan.change(), pool);
         PoolChangeValidator.requirePool(state, plan.pool());
         return recovery.apply(execution(pool, progress, entry.get(), state));
       });

@@ -8,6 +8,7 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -64,7 +65,7 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
   private int changes;
   private boolean faultWasInjected;
   private boolean gone;
-  int listings;
+  int volumesRead;
 
   /// A concurrent action that runs between the last check and each change.
   Interference meanwhile = () -> {};
@@ -118,9 +119,9 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
       }
 
       @Override
-      public List<io.lumeo.thin.volume.ThinVolume> list() {
-        listings++;
-        return super.list();
+      List<NbdExportView> exports(List<ThinVolume> among) throws IOException {
+        volumesRead += among.size();
+        return super.exports(among);
       }
 
       @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.plan.Change.SetPoolOptions;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
@@ -63,7 +64,7 @@ class PoolHandleTest {
   }
 
   private PoolState state() throws IOException {
-    return PoolState.read(pool, FaultInjectingPool.NOW);
+    return PoolState.read(pool, InventoryScope.ALL, FaultInjectingPool.NOW);
   }
 
   @Test

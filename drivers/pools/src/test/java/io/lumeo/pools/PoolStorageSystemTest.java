@@ -18,6 +18,7 @@ import io.lumeo.block.StorageException.StalePlan;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.SpaceUsage;
@@ -806,22 +807,24 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void aSnapshotListsThePoolOnceAndWritesNoFile() throws Exception {
+  void aSnapshotWritesNoFile() throws Exception {
     pool.volumes.createVolume("v", MIB, Set.of(), null, null);
     var change = snapshot(pool.uuid("v"), "s");
     pool.apply(pool.system.planFromCachedState(change));
-    assertThat(pool.listings).isEqualTo(1);
     assertThat(directory.resolve("state")).doesNotExist();
   }
 
   @Test
-  void snapshotsInARowDoNotListThePoolAgain() throws Exception {
+  void snapshotsReadOnlyTheirVolumeAndThemselves() throws Exception {
     var v = pool.createUnmanaged("v");
-    int listings = pool.listings;
+    for (int i = 0; i < 20; i++) {
+      pool.volumes.createSnapshot("old" + i, "v", Set.of());
+    }
+    pool.volumesRead = 0;
     pool.apply(snapshot(v, "a"));
     pool.apply(snapshot(v, "b"));
     assertThatThrownBy(() -> pool.apply(snapshot(v, "a"))).isInstanceOf(AlreadyExists.class);
-    assertThat(pool.listings).isEqualTo(listings);
+    assertThat(pool.volumesRead).isEqualTo(10);
     pool.volumes.rename("v", "w");
     pool.createUnmanaged("other");
     pool.volumes.rename("w", "x");
@@ -880,7 +883,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void aListingThatWasOvertakenIsNotUsedForTheNextPlan() throws Exception {
+  void aListingThatWasOvertakenKeepsTheOlderSequence() throws Exception {
     var v = pool.createUnmanaged("v");
     NbdExportController renamesAfterEachListing =
         () -> {
@@ -888,9 +891,11 @@ class PoolStorageSystemTest {
           pool.volumes.rename(name, name + "x");
           return List.of();
         };
-    var overtaken = PoolState.read(new PoolHandle(pool.volumes, renamesAfterEachListing), NOW);
-    assertThat(overtaken.refreshed(pool.connect(), false, NOW).volume(v).orElseThrow().name())
-        .isEqualTo(pool.volumes.list().getFirst().name());
+    var overtaken =
+        PoolState.read(
+            new PoolHandle(pool.volumes, renamesAfterEachListing), InventoryScope.ALL, NOW);
+    assertThat(overtaken.volume(v)).isPresent();
+    assertThat(overtaken.pool().sequence()).isLessThan(pool.connect().summary().sequence());
   }
 
   @Test
@@ -1081,10 +1086,20 @@ class PoolStorageSystemTest {
     var pool =
         new PoolSummary(
             now.name(), now.uuid(), 0, status, now.options(), null, null, now.ioErrors());
-    var none = new PoolState.VolumeIndex(List.of(), _ -> "", Map.of());
     var inventory =
-        PoolInventoryMapper.of(
-            "s", new PoolState(pool, none, List.of(), Map.of(), NOW), _ -> List.of());
+        new PoolInventoryMapper(
+                new PoolState(
+                    pool,
+                    VolumeIndex.EMPTY,
+                    List.of(),
+                    true,
+                    Map.of(),
+                    Map.of(),
+                    null,
+                    Map.of(),
+                    NOW),
+                _ -> List.of())
+            .inventory("s", null, null);
     var health = inventory.pools().getFirst().health();
     assertThat(health.isOk() || !health.message().isEmpty()).isTrue();
     return health.state();

@@ -2,6 +2,7 @@ package io.lumeo.pools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
@@ -54,7 +55,10 @@ class VolumeLineageTest {
 
   private boolean mayMeet(String volume, String snapshot) throws IOException {
     var state =
-        PoolState.read(new PoolHandle(volumes, NbdExportController.NONE), FaultInjectingPool.NOW);
+        PoolState.read(
+            new PoolHandle(volumes, NbdExportController.NONE),
+            InventoryScope.ALL,
+            FaultInjectingPool.NOW);
     return VolumeLineage.of(state, volumes.get(volume))
         .mayShareAncestor(VolumeLineage.of(state, volumes.get(snapshot)));
   }

@@ -167,8 +167,8 @@ public final class Agent implements AutoCloseable {
     this.wakeup = dependencies.time().newWakeup();
     state
         .changes()
-        .subscribe(
-            (plan, isInDoubt) -> work(plan.system()).ifPresent(work -> work.changed(isInDoubt)));
+        .subscribe((plan, isInDoubt) ->
+            work(plan.system()).ifPresent(work -> work.changed(plan.change(), isInDoubt)));
   }
 
   /// Opens the agent's resources without contacting any host.
@@ -613,7 +613,7 @@ public final class Agent implements AutoCloseable {
   public void refresh(String host) {
     var group = groups.get(host);
     if (group != null && group.work != null && group.work.refresh()) {
-      group.wake();
+      group.loops.forEach(HostJobLoop::wakeWhenRested);
     }
   }
 

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -118,12 +119,24 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
 
   /// The stored counts of a pool; none if it was never counted.
   public static ExclusiveSizeCache read(Path state, String pool) {
+    return read(state, pool, _ -> true);
+  }
+
+  /// Like [#read(Path, String)], for some of the volumes.
+  public static ExclusiveSizeCache read(Path state, String pool, Predicate<String> uuids) {
     var file = file(state, pool);
     try {
       if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
           && Files.size(file) <= MAX_FILE_BYTES) {
-        return JsonRecordMapper.fromStoredTree(
-            Json.read(Files.readAllBytes(file)), ExclusiveSizeCache.class);
+        var tree = Json.read(Files.readAllBytes(file));
+        if (tree instanceof Map<?, ?> fields) {
+          for (var field : fields.values()) {
+            if (field instanceof Map<?, ?> byUuid) {
+              byUuid.keySet().removeIf(uuid -> !uuids.test(uuid.toString()));
+            }
+          }
+        }
+        return JsonRecordMapper.fromStoredTree(tree, ExclusiveSizeCache.class);
       }
     } catch (IOException _) {
       // It is a cache: what cannot be read is shown as not counted, and the next count replaces it.
@@ -158,7 +171,8 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
 
   /// These counts with newer ones, and without the volumes that are no longer in the pool.
   public ExclusiveSizeCache with(Map<String, Count> newer, Inventory inventory, String pool) {
-    var counts = new HashMap<String, Count>();
+    // Only a complete inventory shows which volumes are gone.
+    var counts = new HashMap<String, Count>(inventory.isComplete() ? Map.of() : byUuid);
     for (var volume : inventory.volumes()) {
       var count = newer.getOrDefault(volume.uuid(), byUuid.get(volume.uuid()));
       if (count != null && volume.pool().equals(pool)) {

@@ -5,7 +5,10 @@ import io.lumeo.agent.process.TimeSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +21,13 @@ final class HostJobLoop implements Runnable {
   /// The longest wait, since the clock may be set and new volumes may appear.
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
+  /// A round looks at all volumes. After it, changes start no other for this multiple of its
+  /// duration, so that a series of changes does not cause a round for each.
+  private static final int REST_FACTOR = 20;
+
+  private static final Duration MAX_REST = Duration.ofSeconds(5);
+
+  private final AtomicBoolean isUrgent = new AtomicBoolean();
   private final TimeSource time;
   private final TimeSource.Wakeup wakeup;
   private final Round round;
@@ -53,6 +63,12 @@ final class HostJobLoop implements Runnable {
 
   /// Ends the wait that is under way.
   void wake() {
+    isUrgent.set(true);
+    wakeup.wake();
+  }
+
+  /// Ends the wait that is under way, as soon as the loop has rested from its last round.
+  void wakeWhenRested() {
     wakeup.wake();
   }
 
@@ -80,14 +96,31 @@ final class HostJobLoop implements Runnable {
     try {
       while (!stopping.getAsBoolean()) {
         heartbeat.beat();
+        long beganNanos = time.nanos();
         var next = perform();
         heartbeat.beat();
         if (!stopping.getAsBoolean()) {
-          wakeup.await(Duration.between(time.instant(), atLatest(next)));
+          await(atLatest(next), time.nanos() - beganNanos);
         }
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void await(Instant next, long roundNanos) throws InterruptedException {
+    var untilDue = Duration.between(time.instant(), next);
+    var rest =
+        Collections.min(
+            List.of(Duration.ofNanos(roundNanos).multipliedBy(REST_FACTOR), MAX_REST, untilDue));
+    long beganNanos = time.nanos();
+    wakeup.await(untilDue);
+    while (!isUrgent.getAndSet(false)) {
+      var left = rest.minusNanos(time.nanos() - beganNanos);
+      if (!left.isPositive()) {
+        return;
+      }
+      wakeup.await(left);
     }
   }
 

@@ -19,18 +19,22 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.PollInterval;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -96,6 +100,9 @@ final class HostWorker {
 
   private long appliedAtInventory;
 
+  /// The changes that the inventory may lack, oldest first. Each is added before it is counted.
+  private final Queue<Change> unseen = new ConcurrentLinkedQueue<>();
+
   /// Whether a plan may be partially applied: left by an earlier agent, or with an unknown outcome.
   private volatile boolean isInDoubt = true;
 
@@ -136,10 +143,15 @@ final class HostWorker {
   }
 
   /// A plan was applied to the host, so its inventory is stale. May be called by any thread.
-  void changed(boolean mayBeHalfDone) {
+  void changed(Change change, boolean mayBeHalfDone) {
     if (mayBeHalfDone) {
       isInDoubt = true;
     }
+    unseen.add(change);
+    markStale();
+  }
+
+  private void markStale() {
     applied.incrementAndGet();
     recent = null;
   }
@@ -148,7 +160,8 @@ final class HostWorker {
     return applied.get();
   }
 
-  /// Takes and shows a new inventory if the last one is stale. May be called by any thread.
+  /// Updates and shows the inventory if it is stale. It reads only what the changes affect. May be
+  /// called by any thread.
   ///
   /// @return whether it was
   boolean refresh() {
@@ -157,7 +170,7 @@ final class HostWorker {
       var isStale = applied.get() != appliedAtInventory;
       if (isStale) {
         var began = time.nanos();
-        publish(readInventory(true), began, true);
+        publish(readChanges(), began, true);
       }
       return isStale;
     } catch (StorageException failure) {
@@ -249,19 +262,42 @@ final class HostWorker {
 
   private Inventory readInventory(boolean force) throws StorageException {
     var known = inventory;
-    var count = applied.get(); // read first, so that a concurrent change triggers another inventory
-    if (force || count != appliedAtInventory || known == null || isOld(known)) {
-      prefetch = monitoring.prefetch(host, true);
-      known = prefetch.during(host.system()::inventory);
-      appliedAtInventory = count;
-      inventory = known;
-      recent = known;
-      usage = List.of();
-    } else {
-      prefetch = monitoring.prefetch(host, false);
-      usage = prefetch.during(host.system().monitoring()::usage);
+    if (force || applied.get() != appliedAtInventory || known == null || isOld(known)) {
+      return replaceInventory(_ -> host.system().inventory());
     }
+    prefetch = monitoring.prefetch(host, false);
+    usage = prefetch.during(host.system().monitoring()::usage);
     return known;
+  }
+
+  private Inventory readChanges() throws StorageException {
+    var known = inventory;
+    if (known == null) {
+      return readInventory(true);
+    }
+    return replaceInventory(changes -> {
+      var scope = InventoryScope.affectedBy(changes).probingContent();
+      return known.updatedWith(scope, host.system().inventory(scope));
+    });
+  }
+
+  @FunctionalInterface
+  private interface InventoryReader {
+    /// Returns a complete inventory that shows these changes.
+    Inventory read(List<Change> changes) throws StorageException;
+  }
+
+  private Inventory replaceInventory(InventoryReader reader) throws StorageException {
+    var count = applied.get(); // read first, so that a concurrent change triggers another inventory
+    var changes = List.copyOf(unseen);
+    prefetch = monitoring.prefetch(host, true);
+    Inventory current = prefetch.during(() -> reader.read(changes));
+    changes.forEach(unseen::remove);
+    appliedAtInventory = count;
+    inventory = current;
+    recent = current;
+    usage = List.of();
+    return current;
   }
 
   /// Only an inventory shows mounts and their usage.
@@ -292,7 +328,7 @@ final class HostWorker {
     var report = growth.run(fresh);
     isBlocked = growth.isWaiting();
     if (report.mayHaveChanged()) {
-      changed(false); // even if nothing was applied, because the decision used stale figures
+      markStale(); // even if nothing was applied, because the decision used stale figures
     }
   }
 

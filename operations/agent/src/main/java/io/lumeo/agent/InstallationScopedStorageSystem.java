@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -42,6 +43,11 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
+  public Inventory inventory(InventoryScope scope) throws StorageException {
+    return scoped(system.inventory(scope));
+  }
+
+  @Override
   public Inventory basicInventory() throws StorageException {
     return scoped(system.basicInventory());
   }
@@ -74,20 +80,17 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
   }
 
   private Inventory scoped(Inventory all) {
-    isShared = all.volumes().stream().anyMatch(this::isForeign);
-    return new Inventory(
-        all.system(),
-        all.takenAt(),
-        all.pools(),
-        all.volumes().stream()
-            .map(volume ->
-                isForeign(volume)
-                    ? volume.withTags(VolumeTags.scopedTo(installation.id(), volume.tags()))
-                    : volume)
-            .toList(),
-        all.devices(),
-        all.warnings(),
-        all.isStale());
+    boolean hasForeign = all.volumes().stream().anyMatch(this::isForeign);
+    if (hasForeign || all.isComplete()) {
+      isShared = hasForeign;
+    }
+    return hasForeign ? all.withVolumes(all.volumes().stream().map(this::scoped).toList()) : all;
+  }
+
+  private Volume scoped(Volume volume) {
+    return isForeign(volume)
+        ? volume.withTags(VolumeTags.scopedTo(installation.id(), volume.tags()))
+        : volume;
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,6 +83,16 @@ public record JobRunContext(
   public JobActionResult attempt(AuditIntent intent, Change change, String reason)
       throws IOException {
     return state.changes().attempt(system(), intent, change, reason, ProgressMonitor.none());
+  }
+
+  /// Keeps the system open for a series of changes, because opening a pool reads all its volumes.
+  /// No hook may run meanwhile: it could need the pool too.
+  public Closeable keepOpenIfPossible() {
+    try {
+      return system().keepOpen();
+    } catch (IOException _) {
+      return () -> {}; // each change tries again, and records its failure
+    }
   }
 
   /// Records that a rule rejected an action.

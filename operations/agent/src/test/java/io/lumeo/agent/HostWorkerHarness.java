@@ -50,7 +50,7 @@ final class HostWorkerHarness {
             new ClockJumpDetector(fixture.time),
             _ -> Optional.empty(),
             () -> false);
-    fixture.changes().subscribe((_, isInDoubt) -> work.changed(isInDoubt));
+    fixture.changes().subscribe((plan, isInDoubt) -> work.changed(plan.change(), isInDoubt));
   }
 
   /// Runs one round of each agent loop in sequence. A failure does not stop the other loops.

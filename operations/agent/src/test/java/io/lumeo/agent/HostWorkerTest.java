@@ -10,6 +10,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.FakeDriver;
@@ -55,7 +57,7 @@ class HostWorkerTest {
       work.monitor();
       assertThat(arguments).as("an ordinary poll").doesNotContain("fullreport");
 
-      work.changed(false);
+      work.changed(new Change.Trim("v"), false);
       host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
       work.monitor();
       host.heal();
@@ -63,6 +65,50 @@ class HostWorkerTest {
       work.monitor();
 
       assertThat(arguments).contains("fullreport");
+    }
+  }
+
+  @Test
+  void aRefreshReadsOnlyWhatTheChangesAffect(@TempDir Path directory) throws Exception {
+    try (var fixture = new AgentFixture(directory)) {
+      fixture.configure("policies: []");
+      var scopes = new ArrayList<InventoryScope>();
+      var rack =
+          new ForwardingStorageSystem(
+              new FakeDriver().open("host", Map.of(), directory, fixture.time)) {
+            @Override
+            public Inventory inventory() throws StorageException {
+              return inventory(InventoryScope.ALL);
+            }
+
+            @Override
+            public Inventory inventory(InventoryScope scope) throws StorageException {
+              scopes.add(scope);
+              return super.inventory(scope);
+            }
+          };
+      var work =
+          new HostWorker(
+              AgentFixture.host(rack, new SimulatedHost()),
+              fixture.state(),
+              new HostWorkerHarness.NoOpMonitoring(),
+              new ClockJumpDetector(fixture.time),
+              _ -> Optional.empty(),
+              () -> false);
+      work.monitor();
+      scopes.clear();
+
+      for (var name : List.of("a", "b")) {
+        work.changed(
+            new Change.CreateSnapshot("v", name, null, true, true, new TreeSet<>()), false);
+        assertThat(work.refresh()).isTrue();
+      }
+
+      assertThat(work.refresh()).isFalse();
+      assertThat(scopes)
+          .containsExactly(
+              InventoryScope.of("v", "v@a").probingContent(),
+              InventoryScope.of("v", "v@b").probingContent());
     }
   }
 

@@ -5,6 +5,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -59,7 +60,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
 
   /// A rollback brings back the snapshot's LUKS header, and so its keys.
   private Optional<String> keyWarning(Change.RollBack change) throws StorageException {
-    var inventory = driver.basicInventory();
+    var inventory = driver.inventory(InventoryScope.of(change));
     var volume = inventory.volume(change.volume()).orElse(null);
     var snapshot = inventory.volume(change.snapshot()).orElse(null);
     if (volume == null || snapshot == null) {
@@ -80,7 +81,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
 
   private void requireFileSystemFits(Change.ShrinkVolume change) throws StorageException {
     if (driver
-        .basicInventory()
+        .inventory(InventoryScope.of(change))
         .volume(change.volume())
         .filter(it -> VolumeTags.isEncrypted(it.tags()))
         .isPresent()) {

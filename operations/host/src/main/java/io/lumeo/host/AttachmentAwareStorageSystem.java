@@ -8,6 +8,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -27,6 +28,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -45,8 +47,8 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   private final Supplier<PlanId> planIds;
 
   /// The volumes, by UUID, that had an NBD or RBD client or a writing attachment in the last
-  /// inventory.
-  private volatile Map<String, Volume> openVolumes = Map.of();
+  /// inventory that listed them.
+  private final Map<String, Volume> openVolumes = new ConcurrentHashMap<>();
 
   private volatile boolean isLastPlanLocal;
 
@@ -71,6 +73,11 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   @Override
   public Inventory inventory() throws StorageException {
     return withAttachments(system.inventory());
+  }
+
+  @Override
+  public Inventory inventory(InventoryScope scope) throws StorageException {
+    return withAttachments(system.inventory(scope));
   }
 
   @Override
@@ -157,7 +164,11 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
         open.put(volume.uuid(), volume);
       }
     }
-    openVolumes = open;
+    openVolumes.putAll(open);
+    openVolumes
+        .keySet()
+        .removeIf(
+            uuid -> !open.containsKey(uuid) && (inventory.isComplete() || uuids.contains(uuid)));
     var serverProblems = new HashMap<Path, Optional<String>>();
     return attached.isEmpty()
         ? inventory

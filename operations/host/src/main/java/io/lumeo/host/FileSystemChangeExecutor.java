@@ -6,6 +6,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
@@ -39,7 +40,7 @@ record FileSystemChangeExecutor(
           ? plan(new Change.GrowFileSystem(extend.volume()), planner, ids)
           : plan;
     }
-    var inventory = driver.basicInventory();
+    var inventory = driver.inventory(InventoryScope.of(uuid()));
     var pool = inventory.pool(volume(inventory).pool()).orElseThrow();
     boolean trims = change instanceof Change.Trim;
     if (trims
@@ -123,7 +124,9 @@ record FileSystemChangeExecutor(
         controller.trim(status.attachment().id());
       } else {
         controller.grow(
-            status.attachment().id(), volume(driver.basicInventory()).sizeBytes(), true);
+            status.attachment().id(),
+            volume(driver.inventory(InventoryScope.of(uuid()))).sizeBytes(),
+            true);
       }
     } catch (IOException e) {
       throw StorageException.from(title, e);

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -155,7 +156,7 @@ record SnapshotFreezer(
   /// The snapshots exist, so a failure here is only a warning.
   private PlanOutcome tag(PlanOutcome outcome, List<String> origins) {
     try {
-      for (var volume : driver.basicInventory().volumes()) {
+      for (var volume : driver.inventory(InventoryScope.of(outcome.volumes())).volumes()) {
         if (outcome.volumes().contains(volume.uuid())
             && volume.isSnapshot()
             && origins.contains(volume.origin())) {

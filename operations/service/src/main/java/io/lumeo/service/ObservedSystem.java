@@ -11,6 +11,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.RemedyCommandTarget;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A storage system as lists and health checks read it.
@@ -52,11 +54,12 @@ public interface ObservedSystem {
   /// @throws IOException if a server has not polled the system yet
   StorageSystem reader() throws IOException;
 
-  /// Runs a query on a recent inventory, which may lack usage and mounts.
+  /// Runs a query on a recent inventory of a scope, which may lack usage and mounts.
   ///
   /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query) throws IOException;
+  <T> T read(UserInteraction requester, InventoryScope scope, ServiceContext.SystemQuery<T> query)
+      throws IOException;
 
   /// The full inventory.
   ///
@@ -102,8 +105,8 @@ public interface ObservedSystem {
   /// @throws IOException if the configuration or the state database cannot be accessed
   RemedyCommandTarget commandTarget(StorageSystemSelector given) throws IOException;
 
-  /// The cached exclusive space of a pool's volumes.
-  ExclusiveSizeCache counts(String pool);
+  /// The cached exclusive space of some of a pool's volumes.
+  ExclusiveSizeCache counts(String pool, Predicate<String> uuids);
 
   /// Caches a pool's exclusive space for later listings.
   ///

@@ -11,8 +11,10 @@ import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,11 +75,18 @@ public interface ServiceContext {
   /// @throws IOException if the configuration is unreadable or invalid
   ManagedHost open(Configuration configuration, HostSettings host) throws IOException;
 
-  /// Runs a query on a system and a recent inventory of it.
+  /// Runs a query on a system and a recent inventory of a scope.
   ///
   /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  <T> T read(String system, SystemQuery<T> query) throws IOException;
+  <T> T read(String system, InventoryScope scope, SystemQuery<T> query) throws IOException;
+
+  /// Runs a query about the object at an address.
+  ///
+  /// @throws IOException if the system cannot be read or the object does not exist
+  default <T> T read(StorageAddress address, SystemQuery<T> query) throws IOException {
+    return read(address.system(), InventoryScope.of(address.path()), query);
+  }
 
   /// Reads a system that must be listed in a configuration, as policies require.
   ///

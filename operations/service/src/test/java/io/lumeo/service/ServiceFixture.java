@@ -7,6 +7,7 @@ import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.service.volume.VolumeSpec;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.StorageAddress;
@@ -106,6 +107,6 @@ public abstract class ServiceFixture implements UserInteraction {
   }
 
   protected VolumeNameResolver names(String system) throws IOException {
-    return context.read(system, (_, names) -> names);
+    return context.read(system, InventoryScope.ALL, (_, names) -> names);
   }
 }

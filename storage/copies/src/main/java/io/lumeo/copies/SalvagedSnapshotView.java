@@ -3,6 +3,7 @@ package io.lumeo.copies;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
@@ -72,6 +73,12 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
   @Override
   public Inventory inventory() throws StorageException {
     return withSnapshot(system.inventory());
+  }
+
+  /// Returns all volumes, because the system does not know the names of this view.
+  @Override
+  public Inventory inventory(InventoryScope scope) throws StorageException {
+    return scope.probesContent() ? inventory() : basicInventory();
   }
 
   @Override

@@ -95,6 +95,11 @@ public abstract class ForwardingStorageSystem
   }
 
   @Override
+  public Inventory inventory(InventoryScope scope) throws StorageException {
+    return forward(target -> target.inventory(scope));
+  }
+
+  @Override
   public boolean isInventoryCheap() {
     return system.isInventoryCheap();
   }

@@ -1,13 +1,18 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// @param system the name of the system
 /// @param warnings warnings of the system's own tools, one line each
 /// @param isStale whether it may lack changes that were made before it was taken
+/// @param totals null if `volumes` is complete; in the inventory of an [InventoryScope], the totals
+///   of each pool by its UUID
 public record Inventory(
     String system,
     Instant takenAt,
@@ -24,8 +31,21 @@ public record Inventory(
     List<Volume> volumes,
     List<Device> devices,
     List<String> warnings,
-    boolean isStale) {
-  /// An inventory that is current.
+    boolean isStale,
+    @OmitIfNull @Nullable Map<String, PoolContents> totals) {
+  /// An inventory that is complete.
+  public Inventory(
+      String system,
+      Instant takenAt,
+      List<Pool> pools,
+      List<Volume> volumes,
+      List<Device> devices,
+      List<String> warnings,
+      boolean isStale) {
+    this(system, takenAt, pools, volumes, devices, warnings, isStale, null);
+  }
+
+  /// An inventory that is complete and current.
   public Inventory(
       String system,
       Instant takenAt,
@@ -47,6 +67,9 @@ public record Inventory(
 
   /// A copy updated with the usage and health values that a later poll provides.
   public Inventory withUsage(List<UsageSample> usage) {
+    if (usage.isEmpty()) {
+      return this;
+    }
     var samples = new HashMap<String, UsageSample>();
     usage.forEach(sample -> samples.put(sample.uuid(), sample));
     return new Inventory(
@@ -56,12 +79,54 @@ public record Inventory(
         volumes.stream().map(volume -> withUsage(volume, samples.get(volume.uuid()))).toList(),
         devices,
         warnings,
-        isStale);
+        isStale,
+        totals);
   }
 
   /// Returns a copy with other volumes.
   public Inventory withVolumes(List<Volume> volumes) {
-    return new Inventory(system, takenAt, pools, volumes, devices, warnings, isStale);
+    return new Inventory(system, takenAt, pools, volumes, devices, warnings, isStale, totals);
+  }
+
+  /// Whether it lists all volumes, instead of those of an [InventoryScope].
+  public boolean isComplete() {
+    return totals == null;
+  }
+
+  /// The totals of a pool, including the volumes that this inventory leaves out.
+  public PoolContents contents(Pool pool) {
+    return totals == null
+        ? PoolContents.of(pool, volumes)
+        : Objects.requireNonNull(totals.get(pool.uuid()));
+  }
+
+  /// Returns this complete inventory, updated with the later inventory of a scope. A volume was
+  /// deleted if the scope has its UUID and `part` lacks it. New volumes come last.
+  public Inventory updatedWith(InventoryScope scope, Inventory part) {
+    if (part.isComplete()) {
+      return part;
+    }
+    var named = new HashSet<>(scope.names());
+    var newer = new LinkedHashMap<String, Volume>();
+    part.volumes.forEach(volume -> newer.put(volume.uuid(), volume));
+    var all = new ArrayList<Volume>(volumes.size() + newer.size());
+    for (var volume : volumes) {
+      var changed = newer.remove(volume.uuid());
+      if (changed != null) {
+        all.add(changed);
+      } else if (!named.contains(volume.uuid())) {
+        all.add(volume);
+      }
+    }
+    all.addAll(newer.values());
+    return new Inventory(
+        system,
+        part.takenAt,
+        part.pools,
+        List.copyOf(all),
+        part.devices,
+        part.warnings,
+        part.isStale);
   }
 
   private static Pool withUsage(Pool pool, @Nullable UsageSample sample) {

@@ -29,6 +29,13 @@ public interface StorageSystem {
   /// @throws StorageException if the system cannot be queried
   Inventory inventory() throws StorageException;
 
+  /// Reads the inventory of a scope. A driver that cannot select volumes returns all of them.
+  ///
+  /// @throws StorageException if the system cannot be queried
+  default Inventory inventory(InventoryScope scope) throws StorageException {
+    return scope.probesContent() ? inventory() : basicInventory();
+  }
+
   /// Whether [#inventory] is cheap enough to call for every request instead of caching it.
   default boolean isInventoryCheap() {
     return false;
@@ -64,7 +71,7 @@ public interface StorageSystem {
   /// @param volume the volume's UUID
   /// @throws StorageException if the system cannot be queried
   default boolean isInUse(String volume) throws StorageException {
-    var now = basicInventory();
+    var now = inventory(InventoryScope.of(volume));
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
   }
 

@@ -217,6 +217,15 @@ public record Volume(
     return kind == Kind.CLASSIC_SNAPSHOT || kind == Kind.THIN_SNAPSHOT;
   }
 
+  /// The space that it takes in its pool, including shared blocks.
+  public long allocatedBytes() {
+    return switch (kind) {
+      case THIN, THIN_SNAPSHOT -> data == null ? 0 : data.usedBytes();
+      case CLASSIC_SNAPSHOT -> data == null ? sizeBytes : data.sizeBytes();
+      case THICK, OTHER -> sizeBytes;
+    };
+  }
+
   /// Its mounts, guests and Kubernetes nodes on all hosts, including blocked guests.
   public List<VolumeHolder> holders() {
     return Objects.requireNonNullElse(attributes.holders(), List.of());

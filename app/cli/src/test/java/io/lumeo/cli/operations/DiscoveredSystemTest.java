@@ -8,6 +8,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
@@ -52,6 +53,11 @@ class DiscoveredSystemTest {
     public StorageSystem open(
         String name, Map<String, String> options, Path state, InstantSource clock) {
       return new ForwardingStorageSystem(new FakeDriver().open(name, options, state, clock)) {
+        @Override
+        public Inventory inventory(InventoryScope scope) throws StorageException {
+          return scope.probesContent() ? inventory() : basicInventory();
+        }
+
         @Override
         public Inventory basicInventory() throws StorageException {
           var all = inventory();

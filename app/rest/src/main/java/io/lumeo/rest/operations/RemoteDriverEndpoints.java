@@ -18,6 +18,7 @@ import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -56,6 +57,15 @@ final class RemoteDriverEndpoints implements EndpointGroup {
                     this::inventory)
                 .queryParam("polled", "boolean")
                 .paged()
+                .produces(HttpBodyType.one(InventoryPage.class)),
+            ApiRoute.of(
+                    "POST",
+                    StorageSystemEndpoints.SYSTEM + "/lookup",
+                    "returns the part of the inventory that some names refer to",
+                    this::lookUp)
+                .readOnly()
+                .paged()
+                .consumes(HttpBodyType.one(InventoryScope.class))
                 .produces(HttpBodyType.one(InventoryPage.class)),
             ApiRoute.of(
                     "GET",
@@ -141,6 +151,15 @@ final class RemoteDriverEndpoints implements EndpointGroup {
             call.query("after").orElse(""),
             Paginator.limit(call),
             call.flag("polled")));
+  }
+
+  private ApiResponse lookUp(RequestContext call) throws IOException {
+    return ApiResponse.ok(
+        driver.lookUp(
+            system(call),
+            call.body(InventoryScope.class),
+            call.query("after").orElse(""),
+            Paginator.limit(call)));
   }
 
   private ApiResponse plan(RequestContext call) throws IOException {

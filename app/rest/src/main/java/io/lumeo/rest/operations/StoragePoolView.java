@@ -67,7 +67,7 @@ public record StoragePoolView(
       Inventory inventory, Pool pool, HealthOverview statuses, RemedyCommandTarget commands) {
     var metadata = pool.metadata();
     var metadataCapacity = pool.metadataCapacity();
-    var volumes = inventory.volumesStoredIn(pool);
+    var contents = inventory.contents(pool);
     return new StoragePoolView(
         pool.name(),
         inventory.nameOf(pool),
@@ -85,11 +85,8 @@ public record StoragePoolView(
         metadata == null ? null : Long.valueOf(metadata.sizeBytes()),
         metadata == null ? null : Long.valueOf(metadata.usedBytes()),
         pool.unitBytes(),
-        volumes.stream().mapToLong(volume -> volume.sizeBytes()).sum(),
-        volumes.stream()
-            .filter(volume -> !volume.isSnapshot())
-            .mapToLong(volume -> volume.sizeBytes())
-            .sum(),
+        contents.virtualBytes().longValue(),
+        contents.provisionedBytes().longValue(),
         pool.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
         pool.health().state(),
         commands.reasonOf(pool.health()),

@@ -29,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// A pool's metadata: its trees and space maps, and the operations on them. Corresponds to the
@@ -523,6 +524,17 @@ public final class PoolMetadata {
   ///
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDevice(DeviceVisitor visitor) throws IOException {
+    forEachDeviceWhile(device -> {
+      visitor.device(device);
+      return true;
+    });
+  }
+
+  private interface DevicePredicate {
+    boolean test(ThinDeviceDetails details) throws IOException;
+  }
+
+  private void forEachDeviceWhile(DevicePredicate goesOn) throws IOException {
     details.forEach(
         detailsRoot,
         0,
@@ -530,10 +542,18 @@ public final class PoolMetadata {
         (key, node, offset) -> {
           var id = new ThinDeviceId((int) key);
           var state = states.get(id);
-          visitor.device(
+          return goesOn.test(
               state == null ? DeviceDetailsLayout.read(id, node, offset) : state.details());
-          return true;
         });
+  }
+
+  /// Adds up the mapped blocks of the devices, and stops as soon as the sum exceeds `limit`.
+  ///
+  /// @throws IOException if the metadata is unreadable or damaged
+  public long countMappings(long limit) throws IOException {
+    var total = new AtomicLong();
+    forEachDeviceWhile(device -> total.addAndGet(device.mappedBlocks()) <= limit);
+    return total.get();
   }
 
   /// A visitor for thin devices.

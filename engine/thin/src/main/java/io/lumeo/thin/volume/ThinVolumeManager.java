@@ -72,29 +72,6 @@ public final class ThinVolumeManager implements Closeable {
   public record FormatOptions(
       long dataBlockBytes, long dataBytes, long metadataBytes, PoolOptions options) {}
 
-  /// A pool's physical and provisioned capacity, in bytes.
-  ///
-  /// @param virtualBytes the total size of all volumes, snapshots and clones, saturating at
-  ///   [Long#MAX_VALUE]
-  /// @param virtualBytesWithoutSnapshots the total excluding snapshots
-  public record Capacity(
-      PoolStatus status,
-      int volumeCount,
-      int snapshotCount,
-      long virtualBytes,
-      long virtualBytesWithoutSnapshots) {
-
-    /// The ratio of virtual size to data size, including snapshots.
-    public double overProvisioning() {
-      return (double) virtualBytes / status.dataTotalBytes();
-    }
-
-    /// The ratio of virtual size to data size, excluding snapshots.
-    public double overProvisioningWithoutSnapshots() {
-      return (double) virtualBytesWithoutSnapshots / status.dataTotalBytes();
-    }
-  }
-
   /// One snapshot of a batch. The origin is an id, so a concurrent rename does not affect it.
   public record SnapshotRequest(String name, ThinDeviceId origin, Set<String> tags) {}
 
@@ -491,27 +468,6 @@ public final class ThinVolumeManager implements Closeable {
     return pool.statusLine();
   }
 
-  /// Returns the pool's physical and provisioned capacity.
-  public Capacity capacity() {
-    int snapshots = 0;
-    long all = 0;
-    long withoutSnapshots = 0;
-    var volumes = list();
-    for (var volume : volumes) {
-      all = addSaturating(all, volume);
-      if (volume.isSnapshot()) {
-        snapshots++;
-      } else {
-        withoutSnapshots = addSaturating(withoutSnapshots, volume);
-      }
-    }
-    return new Capacity(status(), volumes.size() - snapshots, snapshots, all, withoutSnapshots);
-  }
-
-  private static long addSaturating(long bytesBefore, ThinVolume volume) {
-    return bytesBefore + Math.min(volume.sizeBytes(), Long.MAX_VALUE - bytesBefore);
-  }
-
   /// Adds an event listener. It is called on a thread that raised events, with no locks held.
   public void addListener(Consumer<PoolEvent> listener) {
     pool.addListener(listener);
@@ -616,6 +572,14 @@ public final class ThinVolumeManager implements Closeable {
   /// All volumes, snapshots and clones, in order of their ids.
   public List<ThinVolume> list() {
     return registry.list();
+  }
+
+  /// Returns what has changed in [#list] since the result of an earlier call, in time proportional
+  /// to the changes.
+  ///
+  /// @param revision of that result, or [VolumeChanges#NO_REVISION]
+  public VolumeChanges changesSince(long revision) {
+    return registry.changesSince(revision);
   }
 
   /// Returns the volume with this name.
@@ -852,6 +816,23 @@ public final class ThinVolumeManager implements Closeable {
       }
       return byName;
     }
+  }
+
+  /// Like [#details()], by id.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public Map<ThinDeviceId, ThinDeviceDetails> detailsById() throws IOException {
+    var devices = pool.devices();
+    var byId = HashMap.<ThinDeviceId, ThinDeviceDetails>newHashMap(devices.size());
+    devices.forEach(device -> byId.put(device.id(), device));
+    return byId;
+  }
+
+  /// See [ThinPool#mayShareBlocks].
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public boolean mayShareBlocks() throws IOException {
+    return pool.mayShareBlocks();
   }
 
   /// Returns the device details of one volume; empty if it has been deleted. Inexpensive regardless

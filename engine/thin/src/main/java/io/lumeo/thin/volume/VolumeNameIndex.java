@@ -17,11 +17,17 @@ final class VolumeNameIndex {
   private final Map<String, ThinDeviceId> ids = new HashMap<>();
   private final Map<ThinDeviceId, String> names = new HashMap<>();
   private final Set<ThinDeviceId> unlinked = new HashSet<>();
+  private final VolumeChangeLog changes;
   private int nextId;
+
+  VolumeNameIndex(VolumeChangeLog changes) {
+    this.changes = changes;
+  }
 
   void bind(String name, ThinDeviceId id) {
     ids.put(name, id);
     names.put(id, name);
+    changes.add(id);
   }
 
   /// Removes the name but keeps the id in use.
@@ -40,6 +46,7 @@ final class VolumeNameIndex {
     var name = names.remove(id);
     if (name != null) {
       ids.remove(name);
+      changes.add(id);
     }
   }
 

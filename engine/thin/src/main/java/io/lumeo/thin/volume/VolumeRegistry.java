@@ -48,7 +48,8 @@ public final class VolumeRegistry implements Closeable {
   /// so that the pool can still be diagnosed.
   private final ReentrantLock queryLock = new ReentrantLock();
 
-  private final VolumeNameIndex names = new VolumeNameIndex();
+  private final VolumeChangeLog changes = new VolumeChangeLog();
+  private final VolumeNameIndex names = new VolumeNameIndex(changes);
 
   /// The cached sizes of devices created by other programs. Writes cannot map blocks beyond them.
   private final Map<ThinDeviceId, Long> foreignSizes = new HashMap<>();
@@ -70,6 +71,7 @@ public final class VolumeRegistry implements Closeable {
     this.pool = pool;
     this.catalog = catalog;
     pool.waitOutShortages(this::pause);
+    catalog.watch(volume -> changes.add(volume.id()));
   }
 
   /// Takes the reentrant lock. Pool events raised under it are delivered when it is released.
@@ -206,6 +208,18 @@ public final class VolumeRegistry implements Closeable {
   List<ThinVolume> list() {
     try (var _ = lockForQuery()) {
       return names.ids().stream().map(this::volume).toList();
+    }
+  }
+
+  VolumeChanges changesSince(long revision) {
+    try (var _ = lockForQuery()) {
+      var logged = changes.since(revision);
+      var ids = logged.orElseGet(names::ids);
+      return new VolumeChanges(
+          changes.revision(),
+          logged.isEmpty(),
+          ids.stream().filter(names::contains).map(this::volume).toList(),
+          ids.stream().filter(id -> !names.contains(id)).toList());
     }
   }
 

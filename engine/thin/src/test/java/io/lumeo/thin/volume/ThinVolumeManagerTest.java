@@ -928,36 +928,6 @@ class ThinVolumeManagerTest {
   }
 
   @Test
-  void overProvisioningIsReportedWithAndWithoutSnapshots() throws IOException {
-    volume("v", 64 * MIB);
-    volume("w", 96 * MIB);
-    snapshot("s", "w");
-    volumes.createClone("c", "s", Set.of());
-
-    var capacity = volumes.capacity();
-
-    assertThat(capacity.volumeCount()).isEqualTo(3);
-    assertThat(capacity.snapshotCount()).isEqualTo(1);
-    assertThat(capacity.virtualBytes()).isEqualTo(352 * MIB);
-    assertThat(capacity.virtualBytesWithoutSnapshots()).isEqualTo(256 * MIB);
-    assertThat(capacity.overProvisioning()).isEqualTo(5.5);
-    assertThat(capacity.overProvisioningWithoutSnapshots()).isEqualTo(4.0);
-    assertThat(capacity.status().dataTotalBytes()).isEqualTo(64 * MIB);
-  }
-
-  @Test
-  void virtualSizeSaturatesOnOverflow() throws IOException {
-    for (int i = 0; i < 9; i++) {
-      volume("v" + i, 1L << 60);
-    }
-
-    var capacity = volumes.capacity();
-
-    assertThat(capacity.virtualBytes()).isEqualTo(Long.MAX_VALUE);
-    assertThat(capacity.overProvisioningWithoutSnapshots()).isGreaterThan(1e11);
-  }
-
-  @Test
   void zeroesAreTrimmedAndNothingElse() throws IOException {
     volume("v", 16 * MIB);
     write("v", 0, 4 * MIB, 0);

@@ -3,6 +3,7 @@ package io.lumeo.agent.change;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanView;
@@ -15,6 +16,7 @@ public final class ChangeRequest {
   final ChangeAuthor author;
   final @Nullable Change change;
   final @Nullable ChangeFactory factory;
+  InventoryScope scope = InventoryScope.ALL;
   ProgressMonitor progress = ProgressMonitor.none();
   private @Nullable Long sequence;
   @Nullable String verb;
@@ -61,6 +63,12 @@ public final class ChangeRequest {
     this.author = author;
     this.change = change;
     this.factory = factory;
+  }
+
+  /// Gives the factory only the inventory of a scope.
+  public ChangeRequest within(InventoryScope needed) {
+    scope = needed;
+    return this;
   }
 
   /// Reports progress to `listener`, which may also cancel.

@@ -8,6 +8,7 @@ import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -168,7 +169,7 @@ public final class ChangeService {
     var factory = request.factory;
     for (var attempt = 1; ; attempt++) {
       var seen =
-          factory == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
+          factory == null ? Optional.<Inventory>empty() : Optional.of(request.scope.lookUp(system));
       var change =
           factory == null ? Objects.requireNonNull(request.change) : factory.of(seen.get());
       var derived = AuditIntent.of(request.author, system.name(), change, seen);
@@ -425,7 +426,8 @@ public final class ChangeService {
       return false;
     }
     var before = seen.volume(uuid).map(Volume::sizeBytes);
-    return !before.equals(system.basicInventory().volume(uuid).map(Volume::sizeBytes));
+    return !before.equals(
+        system.inventory(InventoryScope.of(uuid)).volume(uuid).map(Volume::sizeBytes));
   }
 
   private static Stream<String> warnings(Plan plan) {

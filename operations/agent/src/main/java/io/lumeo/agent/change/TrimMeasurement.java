@@ -3,6 +3,7 @@ package io.lumeo.agent.change;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -29,7 +30,7 @@ public final class TrimMeasurement {
   private static OptionalLong used(StorageSystem system, String uuid) {
     try {
       return system
-          .basicInventory()
+          .inventory(InventoryScope.of(uuid))
           .volume(uuid)
           .map(Volume::data)
           .map(use -> OptionalLong.of(use.usedBytes()))

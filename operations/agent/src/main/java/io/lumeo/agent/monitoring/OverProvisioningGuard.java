@@ -11,6 +11,7 @@ import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Volume;
@@ -32,6 +33,14 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
     return change instanceof Change.CreateVolume
         || change instanceof Change.CreateClone
         || change instanceof Change.ExtendVolume;
+  }
+
+  /// The part of the system that the check of a change needs. Snapshots do not count towards the
+  /// limits.
+  public static InventoryScope scopeOf(Change change) {
+    return InventoryScope.of("", change.subject())
+        .to(InventoryScope.Depth.VOLUMES)
+        .probingContent();
   }
 
   /// Checks a change.

@@ -13,6 +13,7 @@ import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -120,12 +121,12 @@ public final class RetentionRun {
       Inventory inventory, Set<String> known) {
     var left = new TreeMap<String, List<RetentionCandidate>>();
     for (var volume : VolumeSelection.snapshotVolumes(inventory).toList()) {
-      var snapshot = VolumeSelection.facts(volume);
       var run = SnapshotTags.run(volume.tags()); // skip snapshots of other installations
-      if (run != null
-          && run.policy().equals(snapshot.owner())
-          && !known.contains(run.policy())
-          && snapshot.holds().isEmpty()) {
+      if (run == null || known.contains(run.policy())) {
+        continue;
+      }
+      var snapshot = VolumeSelection.facts(volume);
+      if (run.policy().equals(snapshot.owner()) && snapshot.holds().isEmpty()) {
         left.computeIfAbsent(run.policy(), _ -> new ArrayList<>()).add(snapshot);
       }
     }
@@ -181,6 +182,12 @@ public final class RetentionRun {
     if (context.system().isExpiryPaused()) {
       return new JobRunReport();
     }
+    try (var _ = context.keepOpenIfPossible()) {
+      return prune(created, policy);
+    }
+  }
+
+  private JobRunReport prune(JobRunReport created, ResolvedPolicy policy) throws IOException {
     var now = context.now();
     var inventory = context.system().basicInventory();
     var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
@@ -205,7 +212,8 @@ public final class RetentionRun {
       if (!verdict.keep() && !context.isStopping()) {
         if (!report.lines().isEmpty() && !context.isDry()) {
           // A long batch leaves time to rename the snapshots at its end.
-          inventory = context.system().basicInventory();
+          var scope = InventoryScope.of(verdict.snapshot().uuid());
+          inventory = inventory.updatedWith(scope, context.system().inventory(scope));
         }
         if (inventory
             .volume(verdict.snapshot().uuid())

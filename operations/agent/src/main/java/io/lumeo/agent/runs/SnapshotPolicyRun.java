@@ -258,10 +258,12 @@ final class SnapshotPolicyRun {
   }
 
   private void create(boolean isAtomic) throws IOException {
-    if (isAtomic) {
-      createAtomically();
-    } else {
-      createSequentially();
+    try (var _ = context.keepOpenIfPossible()) {
+      if (isAtomic) {
+        createAtomically();
+      } else {
+        createSequentially();
+      }
     }
   }
 

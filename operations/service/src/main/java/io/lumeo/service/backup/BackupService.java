@@ -20,6 +20,7 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -366,6 +367,7 @@ public record BackupService(ServiceContext context) {
       return !unknown.backups().isEmpty()
           && context.read(
               "",
+              InventoryScope.ALL,
               (_, names) ->
                   unknown.backups().stream()
                       .anyMatch(

@@ -80,7 +80,7 @@ public record SnapshotDiffService(
     // Resolved now, because a temporary snapshot would become 'latest'.
     var base =
         context.read(
-            from.system(),
+            from,
             (_, names) -> new StorageAddress(from.system(), names.snapshot(from.path()).uuid()));
     return compare(
         to == null ? volumeOf(from) : new StorageAddress(from.system(), to.path()),
@@ -140,7 +140,7 @@ public record SnapshotDiffService(
               .formatted(snapshot));
     }
     return context.read(
-        snapshot.system(),
+        snapshot,
         (_, names) ->
             new StorageAddress(
                 snapshot.system(), names.origin(names.snapshot(snapshot.path())).uuid()));
@@ -150,8 +150,7 @@ public record SnapshotDiffService(
   /// killed, the next comparison deletes that snapshot.
   private <T> T compare(StorageAddress target, Comparison<T> comparison) throws IOException {
     if (isRepository(target.system())
-        || context.read(
-            target.system(), (_, names) -> names.volumeOrSnapshot(target.path()).isSnapshot())) {
+        || context.read(target, (_, names) -> names.volumeOrSnapshot(target.path()).isSnapshot())) {
       return comparison.with(target);
     }
     context.requester().stop().arm();

@@ -9,8 +9,10 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanView;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the changes of one request through the change pipeline, with the options of its
@@ -32,6 +35,7 @@ public final class ChangeRunner {
   private final Map<String, Boolean> confirmed = new HashMap<>();
   private @Nullable ChangeSet request;
   private @Nullable Inventory firstInventory;
+  private @Nullable Inventory policyInventory;
   private boolean dryRun;
   private boolean checksSequence = true;
 
@@ -52,34 +56,40 @@ public final class ChangeRunner {
     T apply(VolumeNameResolver names) throws IOException;
   }
 
-  /// Applies one change, or plans it in a dry run.
+  /// Applies one change to the object at an address, or plans it in a dry run.
   ///
   /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult runOne(
-      ServiceContext context, String system, InventoryFunction<Change> change) throws IOException {
-    return run(context, system, names -> ChangeSet.of(change.apply(names)));
+      ServiceContext context, StorageAddress address, InventoryFunction<Change> change)
+      throws IOException {
+    return run(context, address, names -> ChangeSet.of(change.apply(names)));
   }
 
-  /// Applies changes in order until one fails, or plans them in a dry run.
+  /// Applies changes to the object at an address in order until one fails, or plans them in a dry
+  /// run.
   ///
   /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
-      ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
+      ServiceContext context, StorageAddress address, InventoryFunction<ChangeSet> changes)
       throws IOException {
-    return run(context, context.open(system), changes);
+    return run(context, context.open(address.system()), InventoryScope.of(address.path()), changes);
   }
 
   /// Applies changes, or plans them in a dry run, on a system that is already open.
   ///
+  /// @param scope what `changes` looks up
   /// @throws StorageException if the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
-      ServiceContext context, StorageSystemHandle target, InventoryFunction<ChangeSet> changes)
+      ServiceContext context,
+      StorageSystemHandle target,
+      InventoryScope scope,
+      InventoryFunction<ChangeSet> changes)
       throws IOException {
     try {
-      return new ChangeRunner(context, target).applyAll(changes);
+      return new ChangeRunner(context, target).applyAll(scope, changes);
     } finally {
       context.refresh(target.host().name());
     }
@@ -93,7 +103,7 @@ public final class ChangeRunner {
       ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);
     runner.dryRun = true;
-    return runner.applyAll(_ -> changes);
+    return runner.applyAll(changes.scope(), _ -> changes);
   }
 
   /// Applies the last step after [#check]. The earlier steps have advanced the sequence that the
@@ -105,20 +115,24 @@ public final class ChangeRunner {
       ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);
     runner.checksSequence = false;
-    return runner.applyAll(_ -> changes);
+    return runner.applyAll(changes.scope(), _ -> changes);
   }
 
-  private ChangeSetResult applyAll(InventoryFunction<ChangeSet> lookup) throws IOException {
-    apply(inventory -> {
-      requester.setAudited(false);
-      firstInventory = inventory;
-      request = lookup.apply(target.resolverFactory().apply(inventory));
-      return request.changes().getFirst();
-    });
+  private ChangeSetResult applyAll(InventoryScope scope, InventoryFunction<ChangeSet> lookup)
+      throws IOException {
+    apply(
+        scope,
+        inventory -> {
+          requester.setAudited(false);
+          firstInventory = inventory;
+          request = lookup.apply(target.resolverFactory().apply(inventory));
+          policyInventory = inventoryForPolicies(request, inventory);
+          return request.changes().getFirst();
+        });
     var all = Objects.requireNonNull(request);
     try {
       for (var next : all.changes().subList(1, all.changes().size())) {
-        apply(_ -> next);
+        apply(InventoryScope.existing(next), _ -> next);
       }
     } catch (IOException failure) {
       requester.onPartialCompletion(new ChangeSetResult(results));
@@ -127,15 +141,18 @@ public final class ChangeRunner {
     return report(all);
   }
 
-  private void apply(ChangeRequest.ChangeFactory factory) throws IOException {
-    results.add(PlanProgress.runWithRetries(requester, progress -> attempt(factory, progress)));
+  private void apply(InventoryScope scope, ChangeRequest.ChangeFactory factory) throws IOException {
+    results.add(
+        PlanProgress.runWithRetries(requester, progress -> attempt(scope, factory, progress)));
   }
 
-  private ChangeResult attempt(ChangeRequest.ChangeFactory factory, PlanProgress progress)
+  private ChangeResult attempt(
+      InventoryScope scope, ChangeRequest.ChangeFactory factory, PlanProgress progress)
       throws IOException {
     var system = target.host().system();
     var change =
         new ChangeRequest(system, context.author(), factory)
+            .within(scope)
             .reportingTo(progress)
             .confirmedBy(plan -> {
               boolean isBinding = confirm(plan);
@@ -188,8 +205,31 @@ public final class ChangeRunner {
     return confirmed.get(loss);
   }
 
+  /// Deleting or renaming a volume can leave a policy without volumes, which only the other volumes
+  /// show.
+  private Inventory inventoryForPolicies(ChangeSet wanted, Inventory seen) throws StorageException {
+    boolean isNeeded =
+        !seen.isComplete()
+            && target.configuration().filter(all -> !all.policies().isEmpty()).isPresent()
+            && wanted.changes().stream()
+                .filter(it ->
+                    it instanceof Change.Trash
+                        || it instanceof Change.Delete
+                        || it instanceof Change.Rename)
+                .flatMap(it -> seen.volume(it.subject()).stream())
+                .anyMatch(volume -> !volume.isSnapshot());
+    if (!isNeeded) {
+      return seen;
+    }
+    var names = Stream.concat(Stream.of(""), wanted.scope().names().stream()).toList();
+    return target
+        .host()
+        .system()
+        .inventory(InventoryScope.of(names).to(InventoryScope.Depth.VOLUMES));
+  }
+
   private ChangeSetResult report(ChangeSet done) {
-    var before = results.getFirst().inventory().orElseThrow();
+    var before = Objects.requireNonNull(policyInventory);
     var policies = new PolicyImpactAnalyzer(target.host().name(), target.configuration());
     var deleted = new ArrayList<Volume>();
     var deselections = new ArrayList<ChangeSetResult.Deselection>();

@@ -1,6 +1,7 @@
 package io.lumeo.service.change;
 
 import io.lumeo.problem.Remedy;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.stream.Stream;
@@ -21,6 +22,14 @@ public record ChangeSet(
 
   public static ChangeSet of(List<Change> changes) {
     return new ChangeSet(changes, null, List.of(), null);
+  }
+
+  /// The existing objects that the changes are about.
+  public InventoryScope scope() {
+    return InventoryScope.of(
+        changes.stream()
+            .flatMap(change -> InventoryScope.existing(change).names().stream())
+            .toList());
   }
 
   public ChangeSet withSummary(String sentence) {

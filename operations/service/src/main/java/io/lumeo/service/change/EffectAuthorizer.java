@@ -13,6 +13,7 @@ import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -40,7 +41,7 @@ public record EffectAuthorizer(ServiceContext context) {
           "give other content the name '%s', which this host mounts at boot".formatted(name));
     }
     if (change instanceof Change.RollBack rollback && !context.requester().isAdministrator()) {
-      var inventory = system.basicInventory();
+      var inventory = system.inventory(InventoryScope.of(change));
       // A clone has had the content of its origin, so its users learn nothing from that.
       if (!isDerived(inventory, rollback.snapshot(), rollback.volume())
           && !isDerived(inventory, rollback.volume(), rollback.snapshot())) {
@@ -107,7 +108,7 @@ public record EffectAuthorizer(ServiceContext context) {
     if (guarded.isEmpty() || context.requester().isAdministrator()) {
       return;
     }
-    var inventory = system.basicInventory();
+    var inventory = system.inventory(InventoryScope.of(change));
     var subject = inventory.volume(change.subject()).orElse(null);
     if (subject == null || (subject.isSnapshot() && !(change instanceof Change.CreateClone))) {
       return;

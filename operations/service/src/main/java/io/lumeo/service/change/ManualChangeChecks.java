@@ -38,7 +38,10 @@ public final class ManualChangeChecks {
           "samples",
           samples ->
               new OverProvisioningGuard(configuration, samples)
-                  .check(system.inventory(), change, context.now()));
+                  .check(
+                      system.inventory(OverProvisioningGuard.scopeOf(change)),
+                      change,
+                      context.now()));
     } catch (StorageException e) {
       throw e;
     } catch (IOException e) {

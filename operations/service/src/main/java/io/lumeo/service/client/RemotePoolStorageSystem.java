@@ -12,6 +12,7 @@ import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
 import io.lumeo.service.client.RemoteDriverMessages.UsageView;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
@@ -115,6 +116,16 @@ record RemotePoolStorageSystem(
     return inventory("");
   }
 
+  /// The server resolves the names.
+  @Override
+  public Inventory inventory(InventoryScope scope) throws StorageException {
+    try {
+      return readPages(page -> server.post(SYSTEM + "/lookup" + page, scope, InventoryPage.class));
+    } catch (StorageException.NotFound _) {
+      return inventory(); // release 0.3.0 lacks the route
+    }
+  }
+
   @Override
   public Inventory lastInventory() throws StorageException {
     try {
@@ -124,15 +135,26 @@ record RemotePoolStorageSystem(
     }
   }
 
+  private Inventory inventory(String options) throws StorageException {
+    return readPages(
+        page -> server.get(SYSTEM + "/inventory" + page + options, InventoryPage.class));
+  }
+
+  /// Requests the page of an inventory that a query string selects.
+  @FunctionalInterface
+  private interface PageRequest {
+    InventoryPage send(String query) throws StorageException;
+  }
+
   /// The result is consistent unless the pool changes continuously; then each volume is
   /// individually correct.
-  private Inventory inventory(String options) throws StorageException {
+  private Inventory readPages(PageRequest request) throws StorageException {
     for (int attempt = 1; ; attempt++) {
-      var page = page("", options);
+      var page = request.send(pageAfter(""));
       var first = page.system();
       var volumes = new ArrayList<>(page.volumes());
       while (page.rows().size() == PoolServerClient.PAGE_SIZE) {
-        page = page(volumes.getLast().storedName(), options);
+        page = request.send(pageAfter(volumes.getLast().storedName()));
         volumes.addAll(page.volumes());
       }
       var last = page.system();
@@ -144,20 +166,14 @@ record RemotePoolStorageSystem(
             volumes,
             last.devices(),
             last.warnings(),
-            last.isStale());
+            last.isStale(),
+            last.totals());
       }
     }
   }
 
-  private InventoryPage page(String after, String options) throws StorageException {
-    return server.get(
-        SYSTEM
-            + "/inventory?limit="
-            + PoolServerClient.PAGE_SIZE
-            + "&after="
-            + encode(after)
-            + options,
-        InventoryPage.class);
+  private static String pageAfter(String name) {
+    return "?limit=" + PoolServerClient.PAGE_SIZE + "&after=" + encode(name);
   }
 
   private static List<Long> sequences(Inventory inventory) {
@@ -221,7 +237,7 @@ record RemotePoolStorageSystem(
               SYSTEM + "/usage",
               new UsageRequest(List.of(), lists),
               UsageView.class,
-              "compute the space of snapshots",
+              "compute exclusive space",
               progress);
       bytes.putAll(Objects.requireNonNullElse(counted.freedBytes(), Map.of()));
     }
@@ -231,15 +247,7 @@ record RemotePoolStorageSystem(
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageException {
-    var bytes = new HashMap<String, Long>();
-    for (var batch : volumes.stream().gather(Gatherers.windowFixed(USAGE_BATCH_SIZE)).toList()) {
-      var request = new UsageRequest(batch, null);
-      var counted =
-          server.postWithProgress(
-              SYSTEM + "/usage", request, UsageView.class, "compute exclusive space", progress);
-      bytes.putAll(counted.exclusiveBytes());
-    }
-    return bytes;
+    return freedBytes(volumes.stream().collect(Collectors.toMap(uuid -> uuid, Set::of)), progress);
   }
 
   @Override
@@ -274,7 +282,7 @@ record RemotePoolStorageSystem(
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageException {
     var found =
-        inventory()
+        inventory(InventoryScope.of(volume))
             .volume(volume)
             .orElseThrow(() ->
                 new StorageException.NotFound(

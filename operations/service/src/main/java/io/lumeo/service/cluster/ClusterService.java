@@ -20,6 +20,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.InventoryScope;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -43,7 +44,9 @@ public record ClusterService(SelectedCluster cluster) {
   /// @throws StorageException.NotFound if it has none
   /// @throws IOException if the configuration is unreadable or invalid
   public static void requireGateway(ServiceContext context, String name) throws IOException {
-    var nodes = context.read("", (system, _) -> ClusterAdmin.of(system).status().nodes());
+    var nodes =
+        context.read(
+            "", InventoryScope.POOLS, (system, _) -> ClusterAdmin.of(system).status().nodes());
     if (nodes.stream()
         .noneMatch(node -> node.role() == PeerIdentity.Role.GATEWAY && node.name().equals(name))) {
       throw new StorageException.NotFound(

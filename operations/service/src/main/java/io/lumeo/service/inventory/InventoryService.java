@@ -10,6 +10,7 @@ import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.StorageAddress;
@@ -72,6 +73,7 @@ public record InventoryService(ServiceContext context) {
     var path = address == null ? "" : address.path();
     return list(
         address,
+        InventoryScope.POOLS,
         (target, names) -> {
           var pools = path.isEmpty() ? names.inventory().pools() : List.of(names.pool(path));
           return pools.stream()
@@ -87,6 +89,7 @@ public record InventoryService(ServiceContext context) {
   public Map<String, @Nullable Object> pool(StorageAddress address) throws IOException {
     return read(
         address,
+        InventoryScope.POOLS,
         (target, names) -> {
           var pool = PoolService.find(names, address.path(), _ -> true);
           var all =
@@ -146,22 +149,25 @@ public record InventoryService(ServiceContext context) {
     T of(ObservedSystem target, VolumeNameResolver names) throws IOException;
   }
 
-  <T> T read(StorageAddress address, InventoryQuery<T> query) throws IOException {
-    return read(context.observer().locate(address.system()), query);
+  <T> T read(StorageAddress address, InventoryScope scope, InventoryQuery<T> query)
+      throws IOException {
+    return read(context.observer().locate(address.system()), scope, query);
   }
 
-  private <T> T read(ObservedSystem target, InventoryQuery<T> query) throws IOException {
-    return target.read(context.requester(), (_, names) -> query.of(target, names));
+  private <T> T read(ObservedSystem target, InventoryScope scope, InventoryQuery<T> query)
+      throws IOException {
+    return target.read(context.requester(), scope, (_, names) -> query.of(target, names));
   }
 
   /// Collects rows from the given system, or from all. An unreadable system is only a warning,
   /// unless the others return no rows: an empty list must mean that nothing exists.
-  <T> InventoryListing<T> list(@Nullable StorageAddress address, InventoryQuery<List<T>> query)
+  <T> InventoryListing<T> list(
+      @Nullable StorageAddress address, InventoryScope scope, InventoryQuery<List<T>> query)
       throws IOException {
     if (address != null) {
       var target = context.observer().locate(address.system());
-      boolean isEmpty = !target.hasInventory() && address.path().isEmpty();
-      return new InventoryListing<>(isEmpty ? List.of() : read(target, query), true);
+      boolean isEmpty = address.path().isEmpty() && !target.hasInventory();
+      return new InventoryListing<>(isEmpty ? List.of() : read(target, scope, query), true);
     }
     var targets = context.observer().all().stream().filter(ObservedSystem::hasInventory).toList();
     var rows = new ArrayList<T>();
@@ -174,7 +180,7 @@ public record InventoryService(ServiceContext context) {
         };
     for (var target : targets) {
       try {
-        rows.addAll(read(target, tracking));
+        rows.addAll(read(target, scope, tracking));
       } catch (IOException failure) {
         skipped.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
       }

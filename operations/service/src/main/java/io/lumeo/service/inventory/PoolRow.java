@@ -2,7 +2,6 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.Objects;
@@ -40,10 +39,7 @@ public record PoolRow(
 
   /// @param usageLevel as [io.lumeo.service.ObservedSystem#usageLevel]
   static PoolRow of(VolumeNameResolver names, Pool pool, @Nullable String usageLevel) {
-    var all =
-        names.inventory().volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
-    var live = all.stream().filter(one -> !VolumeNameResolver.isTrashed(one)).toList();
-    long snapshots = live.stream().filter(Volume::isSnapshot).count();
+    var contents = names.inventory().contents(pool);
     var data = pool.data();
     var usable = pool.usableSpaceIfDifferent();
     var metadata = pool.metadata();
@@ -60,11 +56,10 @@ public record PoolRow(
         pool.dataFreeBytes(),
         metadata == null ? null : metadata.sizeBytes(),
         metadata == null ? null : metadata.usedBytes(),
-        live.size() - snapshots,
-        snapshots,
-        all.size() - live.size(),
-        names.inventory().volumesStoredIn(pool).stream().mapToDouble(Volume::sizeBytes).sum()
-            / Math.max(1, data.sizeBytes()),
+        contents.volumeCount(),
+        contents.snapshotCount(),
+        contents.trashCount(),
+        contents.virtualBytes().doubleValue() / Math.max(1, data.sizeBytes()),
         pool.uuid());
   }
 }

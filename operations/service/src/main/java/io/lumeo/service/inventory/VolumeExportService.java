@@ -5,6 +5,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
@@ -20,6 +21,7 @@ public record VolumeExportService(LocalServiceContext context) {
     var target = context.locator().locate(address.system());
     return context.read(
         target,
+        InventoryScope.of(address.path()),
         (_, names) ->
             VolumeExport.of(
                 target,

@@ -15,7 +15,9 @@ import io.lumeo.service.inventory.InventoryService.InventoryListing;
 import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolContents;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -111,6 +113,7 @@ public final class VolumeLister {
     return new InventoryService(context)
         .read(
             ref.address(),
+            scopeOf(ref.address().path()),
             (target, outline) -> {
               var names = withDetails(target, outline, ref.resolve(outline)::equals, exact);
               var one = List.of(ref.resolve(names));
@@ -170,6 +173,7 @@ public final class VolumeLister {
     return new InventoryService(context)
         .read(
             ref.address(),
+            scopeOf(ref.address().path()),
             (target, outline) -> {
               var names = withDetails(target, outline, ref.resolve(outline)::equals, true);
               return fields(
@@ -190,6 +194,7 @@ public final class VolumeLister {
     return new InventoryService(context)
         .list(
             address,
+            scopeOf(address == null ? "" : address.path()),
             (target, outline) -> {
               var scope = within(outline, address == null ? "" : address.path());
               var names = withDetails(target, outline, scope.and(filter), exact);
@@ -213,6 +218,11 @@ public final class VolumeLister {
                           backupHealthCheck().withoutVanishedBackups(volumes, target),
                           counts(target, names.inventory(), volumes, exact)));
             });
+  }
+
+  /// A volume's row includes the space of its snapshots.
+  private static InventoryScope scopeOf(String path) {
+    return InventoryScope.of(path).to(InventoryScope.Depth.SNAPSHOTS);
   }
 
   private static List<VolumeListRow> rows(
@@ -317,13 +327,16 @@ public final class VolumeLister {
       UnaryOperator<List<String>> tags)
       throws IOException {
     var one = List.of(volume);
-    var counts = counts(target, names.inventory(), one, false);
+    var counts = new HashMap<String, Count>();
     try {
       counts.putAll(count(target, names.inventory(), one));
       addUnsharedSnapshots(counts, names.inventory(), one, Set.of());
     } catch (StorageException failure) {
       context.warn(
           "cannot compute the space used exclusively by each volume: " + failure.getMessage());
+    }
+    if (!counts.containsKey(volume.uuid())) {
+      counts.putAll(counts(target, names.inventory(), one, false));
     }
     var row = rows(names, one, counts).getFirst();
     var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(row));
@@ -370,23 +383,26 @@ public final class VolumeLister {
     var unsharedPools = new HashSet<String>();
     for (var pool : inventory.pools()) {
       var all = inventory.volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
-      if (sharesNothing(pool, all)) {
+      var contents = inventory.contents(pool);
+      if (!contents.mayShareBlocks()) {
         unsharedPools.add(pool.uuid());
         all.forEach(
-            one -> counts.put(one.uuid(), new Count(allocatedBytes(one), inventory.takenAt())));
+            one -> counts.put(one.uuid(), new Count(one.allocatedBytes(), inventory.takenAt())));
         continue;
       }
-      var known = target.counts(pool.uuid());
       var wanted = volumes.stream().filter(one -> one.pool().equals(pool.uuid())).toList();
       if (exact && !wanted.isEmpty()) {
         var fresh = count(target, inventory, wanted);
         synchronized (CACHE_LOCK) {
-          known = target.counts(pool.uuid()).with(fresh, inventory, pool.uuid());
+          var known = target.counts(pool.uuid(), _ -> true).with(fresh, inventory, pool.uuid());
           saveCounts(target, pool, known);
+          counts.putAll(known.byUuid());
         }
+      } else if (!wanted.isEmpty()) {
+        var uuids = wanted.stream().map(Volume::uuid).collect(Collectors.toSet());
+        counts.putAll(target.counts(pool.uuid(), uuids::contains).byUuid());
       }
-      counts.putAll(known.byUuid());
-      if (countsSmallPools && !exact && !wanted.isEmpty() && isSmall(pool, all)) {
+      if (countsSmallPools && !exact && !wanted.isEmpty() && isSmall(pool, contents)) {
         try {
           counts.putAll(count(target, inventory, wanted));
         } catch (StorageException failure) {
@@ -402,14 +418,14 @@ public final class VolumeLister {
     return counts;
   }
 
-  private static boolean isSmall(Pool pool, List<Volume> volumes) {
+  private static boolean isSmall(Pool pool, PoolContents contents) {
     var metadata = pool.metadata();
     return pool.supports(StorageCapability.FAST_SPACE_COUNT)
         && !Set.of(HealthStatus.State.FAILED, HealthStatus.State.INVALID)
             .contains(pool.health().state())
         && metadata != null
         && metadata.usedBytes() <= SMALL_METADATA_BYTES
-        && volumes.size() <= SMALL_VOLUME_COUNT;
+        && contents.count() <= SMALL_VOLUME_COUNT;
   }
 
   /// No inventory reports the space of snapshots, so it stays with the age of the cached count.
@@ -430,34 +446,10 @@ public final class VolumeLister {
       var snapshots = byVolume.getOrDefault(volume.uuid(), List.of());
       if (!volume.isSnapshot()
           && snapshots.stream().allMatch(one -> unsharedPools.contains(one.pool()))) {
-        long bytes = snapshots.stream().mapToLong(VolumeLister::allocatedBytes).sum();
+        long bytes = snapshots.stream().mapToLong(Volume::allocatedBytes).sum();
         counts.computeIfPresent(volume.uuid(), (_, count) -> count.withSnapshots(bytes));
       }
     }
-  }
-
-  /// Whether no volume shares blocks, so that exclusive space needs no scan.
-  private static boolean sharesNothing(Pool pool, List<Volume> volumes) {
-    if (!pool.isThin()) {
-      return true;
-    }
-    long bytes = 0;
-    for (var volume : volumes) {
-      if (volume.data() == null) {
-        return false;
-      }
-      bytes += allocatedBytes(volume);
-    }
-    return bytes == pool.data().usedBytes();
-  }
-
-  private static long allocatedBytes(Volume volume) {
-    var data = volume.data();
-    return switch (volume.kind()) {
-      case THIN, THIN_SNAPSHOT -> data == null ? 0 : data.usedBytes();
-      case CLASSIC_SNAPSHOT -> data == null ? volume.sizeBytes() : data.sizeBytes();
-      case THICK, OTHER -> volume.sizeBytes();
-    };
   }
 
   private Map<String, Count> count(ObservedSystem target, Inventory inventory, List<Volume> volumes)

@@ -27,6 +27,7 @@ import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -165,16 +166,17 @@ public record LocalServiceContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query) throws IOException {
-    return read(locator().locate(system), query);
+  public <T> T read(String system, InventoryScope scope, SystemQuery<T> query) throws IOException {
+    return read(locator().locate(system), scope, query);
   }
 
   /// Runs a query while the system is kept open.
   ///
   /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public <T> T read(ResolvedStorageSystem system, SystemQuery<T> query) throws IOException {
-    return system.read(requester, query);
+  public <T> T read(ResolvedStorageSystem system, InventoryScope scope, SystemQuery<T> query)
+      throws IOException {
+    return system.read(requester, scope, query);
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.health.RemedyCommandTarget;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// A storage system resolved from an address. If a configuration covers it, manual changes obey
@@ -146,8 +148,8 @@ public record ResolvedStorageSystem(
   }
 
   @Override
-  public ExclusiveSizeCache counts(String pool) {
-    return ExclusiveSizeCache.read(state, pool);
+  public ExclusiveSizeCache counts(String pool, Predicate<String> uuids) {
+    return ExclusiveSizeCache.read(state, pool, uuids);
   }
 
   /// Caches a pool's exclusive space for later listings.
@@ -165,12 +167,13 @@ public record ResolvedStorageSystem(
     counts.write(state.toAbsolutePath(), pool);
   }
 
-  /// Runs a query on the system and its basic inventory, and keeps the system open meanwhile.
+  /// Runs a query on the system and the inventory of a scope, and keeps the system open meanwhile.
   @Override
-  public <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
+  public <T> T read(
+      UserInteraction requester, InventoryScope scope, ServiceContext.SystemQuery<T> query)
       throws IOException {
     try (var _ = reader.keepOpen()) {
-      var names = names(reader.basicInventory());
+      var names = names(scope.lookUp(reader));
       if (names.inventory().isStale()) {
         requester.warn(names.systemName() + ": " + Inventory.STALE_WARNING);
       }

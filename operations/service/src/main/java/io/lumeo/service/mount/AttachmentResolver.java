@@ -18,6 +18,7 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -212,7 +213,13 @@ record AttachmentResolver(LocalServiceContext context) {
     return volume.data() != null || volume.kind() != Volume.Kind.THIN
         ? volume
         : context.read(
-            system, (storage, _) -> storage.inventory().volume(volume.uuid()).orElse(volume));
+            system,
+            InventoryScope.POOLS,
+            (storage, _) ->
+                storage
+                    .inventory(InventoryScope.of(volume.uuid()).probingContent())
+                    .volume(volume.uuid())
+                    .orElse(volume));
   }
 
   private static String absoluteSystem(Path directory) {
@@ -349,6 +356,7 @@ record AttachmentResolver(LocalServiceContext context) {
   private NamedVolume find(String system, StorageAddress address) throws IOException {
     return context.read(
         system,
+        InventoryScope.of(address.path()),
         (_, names) -> {
           var volume = names.volumeOrSnapshot(address.path());
           return new NamedVolume(

@@ -23,6 +23,7 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -314,7 +315,14 @@ public record AttachmentService(
     if (address == null && !volume.active() && directory.isEmpty()) {
       var lookup = VolumeLookup.any(new StorageAddress(system, volume.uuid()));
       new VolumeService(context).activate(lookup, true);
-      address = context.read(system, (_, names) -> lookup.resolve(names)).attributes().address();
+      address =
+          context
+              .read(
+                  system,
+                  InventoryScope.of(lookup.address().path()),
+                  (_, names) -> lookup.resolve(names))
+              .attributes()
+              .address();
     }
     if (address == null || gateway != null) {
       throw new StorageException.Unavailable(
@@ -368,7 +376,8 @@ public record AttachmentService(
       return; // its server decides
     }
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
-    while (context.read(system, (storage, _) -> storage.isInUse(volume.uuid()))) {
+    while (context.read(
+        system, InventoryScope.POOLS, (storage, _) -> storage.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {
 
         throw new StorageException.Busy(

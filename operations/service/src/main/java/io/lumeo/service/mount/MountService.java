@@ -25,6 +25,7 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentResolver.Target;
 import io.lumeo.service.volume.HolderService;
 import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -265,6 +266,7 @@ public record MountService(
           && match.uuid().isPresent()
           && context.read(
               StorageAddress.parse(what).system(),
+              InventoryScope.POOLS,
               (system, _) -> system.isInUse(match.uuid().get()))) {
         throw new StorageException.NotFound(
             "'%s' has no holder to detach, but a program has it open; stop that program (an NBD client is a holder only if its export name begins with %s)"
@@ -340,9 +342,7 @@ public record MountService(
   private VolumeHolders holdersOf(String volume) throws IOException {
     var address = StorageAddress.parse(volume);
     return new VolumeHolders(
-        0,
-        context.read(
-            address.system(), (_, names) -> names.volumeOrSnapshot(address.path()).holders()));
+        0, context.read(address, (_, names) -> names.volumeOrSnapshot(address.path()).holders()));
   }
 
   private static Optional<FstabFile.Entry> fstabEntry(String what, AttachmentResolver.Match match)

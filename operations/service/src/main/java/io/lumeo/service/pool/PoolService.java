@@ -8,6 +8,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -27,9 +28,7 @@ public record PoolService(ServiceContext context) {
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult update(StorageAddress pool, PoolUpdateRequest wanted) throws IOException {
     return ChangeRunner.runOne(
-        context,
-        pool.system(),
-        names -> wanted.toChange(find(names, pool.path(), Pool::isThin).uuid()));
+        context, pool, names -> wanted.toChange(find(names, pool.path(), Pool::isThin).uuid()));
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
@@ -42,6 +41,7 @@ public record PoolService(ServiceContext context) {
     return ChangeRunner.run(
         context,
         context.openDespiteFaults(pool.system()),
+        InventoryScope.POOLS,
         names -> extension(thinPool(names, pool), data, metadata));
   }
 
@@ -54,7 +54,7 @@ public record PoolService(ServiceContext context) {
       throws IOException {
     return ChangeRunner.run(
         context,
-        pool.system(),
+        pool,
         names -> {
           var found = thinPool(names, pool);
           warnIfReservationIsIneffective(found, settings);
@@ -74,7 +74,7 @@ public record PoolService(ServiceContext context) {
       throws IOException {
     return ChangeRunner.runOne(
         context,
-        pool.system(),
+        pool,
         names -> autoExtendChange(thinPool(names, pool), settings, thresholdPercent, stepPercent));
   }
 
@@ -85,7 +85,8 @@ public record PoolService(ServiceContext context) {
   public ChangeSetResult sendMessage(StorageAddress pool, String message) throws IOException {
     return ChangeRunner.run(
         context,
-        pool.system(),
+        context.open(pool.system()),
+        InventoryScope.ALL,
         names -> {
           var uuid = find(names, pool.path(), Pool::isThin).uuid();
           return ChangeSet.of(new Change.SendPoolMessage(uuid, message))
@@ -100,7 +101,7 @@ public record PoolService(ServiceContext context) {
   public ChangeSetResult clearErrors(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
         context,
-        pool.system(),
+        pool,
         names -> new Change.ClearErrors(find(names, pool.path(), Pool::isThin).uuid()));
   }
 

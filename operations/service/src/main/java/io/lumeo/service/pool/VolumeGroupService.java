@@ -47,7 +47,7 @@ public record VolumeGroupService(ServiceContext context) {
     var path = address.path();
     return ChangeRunner.runOne(
         context,
-        address.system(),
+        address,
         names ->
             new Change.Maintain(
                 names.isPool(path) ? thinPool(names, path) : names.volumeOrSnapshot(path).uuid(),
@@ -81,16 +81,14 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult repairThinPool(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
-        context,
-        pool.system(),
-        names -> new Change.RepairPoolMetadata(thinPool(names, pool.path())));
+        context, pool, names -> new Change.RepairPoolMetadata(thinPool(names, pool.path())));
   }
 
   private ChangeSetResult onGroup(StorageAddress group, Function<String, Change> ofUuid)
       throws IOException {
     return ChangeRunner.runOne(
         context,
-        group.system(),
+        group,
         names ->
             ofUuid.apply(names.pool(group.path(), "volume group", pool -> !pool.isThin()).uuid()));
   }

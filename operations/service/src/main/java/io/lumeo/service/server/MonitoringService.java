@@ -18,7 +18,9 @@ import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.change.ChangeRunner;
+import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.policy.PolicyRunService;
+import io.lumeo.storage.InventoryScope;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,7 +81,12 @@ public record MonitoringService(AgentFacade managed) {
       return new AppliedRemedy(null, runs.run(Objects.requireNonNull(remedy.policy())).results());
     }
     try {
-      var report = ChangeRunner.runOne(context, alert.system(), _ -> change);
+      var report =
+          ChangeRunner.run(
+              context,
+              context.open(alert.system()),
+              InventoryScope.existing(change),
+              _ -> ChangeSet.of(change));
       if (!context.dryRun()) {
         managed.watch().checkAgain(alert);
       }

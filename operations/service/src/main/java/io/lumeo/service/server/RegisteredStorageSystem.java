@@ -5,6 +5,7 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
@@ -71,12 +72,17 @@ public record RegisteredStorageSystem(
   /// The latest inventory. Cheap inventories are read now; others come from the last poll, so that
   /// viewers cause no load.
   public Optional<Inventory> inventory() {
+    return inventory(InventoryScope.ALL);
+  }
+
+  /// Like [#inventory()], but a cheap inventory is read only for a scope.
+  Optional<Inventory> inventory(InventoryScope scope) {
     var cheap = ready().map(ManagedHost::system).filter(StorageSystem::isInventoryCheap);
     if (cheap.isEmpty()) {
       return cachedInventory();
     }
     try {
-      var current = cheap.get().inventory();
+      var current = scope.probingContent().lookUp(cheap.get());
       if (cachedInventory().filter(polled -> !states(polled).equals(states(current))).isPresent()) {
         requestPoll.run();
       }
@@ -101,7 +107,7 @@ public record RegisteredStorageSystem(
   }
 
   /// The inventory of the last poll, without contacting the system.
-  Optional<Inventory> cachedInventory() {
+  public Optional<Inventory> cachedInventory() {
     return switch (lastPoll.orElse(null)) {
       case PollResult.Success latest -> Optional.of(latest.inventory().withUsage(latest.usage()));
       case PollResult.Failure missed -> Optional.ofNullable(missed.last());

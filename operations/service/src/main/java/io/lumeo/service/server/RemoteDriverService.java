@@ -13,6 +13,7 @@ import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DataRepair;
@@ -112,7 +113,18 @@ public final class RemoteDriverService {
   /// @throws IOException if the system is not the served pool
   public InventoryPage inventory(String name, String after, int limit, boolean isPolled)
       throws IOException {
-    var all = isPolled ? lastInventory(name) : system(name).inventory();
+    return page(isPolled ? lastInventory(name) : system(name).inventory(), after, limit);
+  }
+
+  /// Returns one page of the inventory of a scope.
+  ///
+  /// @throws IOException if the pool cannot be read, or the system is not the served pool
+  public InventoryPage lookUp(String name, InventoryScope scope, String after, int limit)
+      throws IOException {
+    return page(system(name).inventory(scope), after, limit);
+  }
+
+  private static InventoryPage page(Inventory all, String after, int limit) {
 
     var page =
         all.volumes().stream()
@@ -155,6 +167,7 @@ public final class RemoteDriverService {
         };
     var request =
         new ChangeRequest(planned, context.author(), _ -> plan.change())
+            .within(InventoryScope.existing(plan.change()))
             .confirmedBy(_ -> {
               context.requester().onApply(plan.id());
               context.requester().setAudited(true);

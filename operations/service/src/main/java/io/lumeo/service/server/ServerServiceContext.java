@@ -21,6 +21,7 @@ import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.SystemObserver;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -90,8 +91,8 @@ public record ServerServiceContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query) throws IOException {
-    return observer().locate(system).read(requester, query);
+  public <T> T read(String system, InventoryScope scope, SystemQuery<T> query) throws IOException {
+    return observer().locate(system).read(requester, scope, query);
   }
 
   @Override

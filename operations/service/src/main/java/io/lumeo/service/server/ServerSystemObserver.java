@@ -15,6 +15,7 @@ import io.lumeo.service.UserInteraction;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.iostat.IoStatReport;
@@ -26,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Answers from the latest polls and calculations of the agent in this process.
@@ -44,7 +47,7 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
   @Override
   public ObservedSystem locateAsPolled(String system) throws IOException {
     var member = context.systems().member(system);
-    return observe(member, member.cachedInventory().or(member::inventory));
+    return observe(member, scope -> member.cachedInventory().or(() -> member.inventory(scope)));
   }
 
   @Override
@@ -96,10 +99,11 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
   }
 
   private ObservedSystem observe(RegisteredStorageSystem member) {
-    return observe(member, member.inventory());
+    return observe(member, member::inventory);
   }
 
-  private ObservedSystem observe(RegisteredStorageSystem member, Optional<Inventory> inventory) {
+  private ObservedSystem observe(
+      RegisteredStorageSystem member, Function<InventoryScope, Optional<Inventory>> inventory) {
     var systems = context.systems();
     return new PolledSystem(
         member,
@@ -111,7 +115,7 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
 
   private record PolledSystem(
       RegisteredStorageSystem member,
-      Optional<Inventory> latest,
+      Function<InventoryScope, Optional<Inventory>> latest,
       Path state,
       Optional<Configuration> loadedConfiguration,
       Optional<IoStatReport> polledIoStats)
@@ -129,7 +133,7 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
 
     @Override
     public boolean hasInventory() {
-      return latest.isPresent();
+      return latest.apply(InventoryScope.POOLS).isPresent();
     }
 
     @Override
@@ -138,14 +142,15 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
     }
 
     @Override
-    public <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
+    public <T> T read(
+        UserInteraction requester, InventoryScope scope, ServiceContext.SystemQuery<T> query)
         throws IOException {
-      return query.run(reader(), names(inventory()));
+      return query.run(reader(), names(latest.apply(scope).orElseThrow(member::notPolled)));
     }
 
     @Override
     public Inventory inventory() throws IOException {
-      return latest.orElseThrow(member::notPolled);
+      return latest.apply(InventoryScope.ALL).orElseThrow(member::notPolled);
     }
 
     @Override
@@ -174,8 +179,8 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
     }
 
     @Override
-    public ExclusiveSizeCache counts(String pool) {
-      return ExclusiveSizeCache.read(state, pool);
+    public ExclusiveSizeCache counts(String pool, Predicate<String> uuids) {
+      return ExclusiveSizeCache.read(state, pool, uuids);
     }
 
     @Override

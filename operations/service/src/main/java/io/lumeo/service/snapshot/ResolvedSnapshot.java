@@ -11,6 +11,7 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -35,8 +36,19 @@ public record ResolvedSnapshot(
   /// @throws StorageException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref) throws IOException {
+    return find(context, ref, InventoryScope.ALL);
+  }
+
+  /// Like [#find], for a caller that needs no other volume than it and its origin.
+  static ResolvedSnapshot findAlone(ServiceContext context, VolumeLookup ref) throws IOException {
+    return find(context, ref, InventoryScope.of(ref.address().path()));
+  }
+
+  private static ResolvedSnapshot find(
+      ServiceContext context, VolumeLookup ref, InventoryScope scope) throws IOException {
     var system = context.open(ref.system());
-    var names = system.resolverFactory().apply(system.host().system().inventory());
+    var names =
+        system.resolverFactory().apply(scope.probingContent().lookUp(system.host().system()));
     var found = IncompleteCopyValidator.check(ref.resolve(names));
     warnIfDiverged(context, names, found);
     return new ResolvedSnapshot(

@@ -11,6 +11,7 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, holds, verifies and rolls back to snapshots.
@@ -36,7 +38,8 @@ public record SnapshotService(ServiceContext context) {
   public ChangeSetResult create(String system, List<SnapshotSpec> wanted) throws IOException {
     return ChangeRunner.run(
         context,
-        system,
+        context.open(system),
+        InventoryScope.of(wanted.stream().map(SnapshotSpec::origin).toList()),
         names -> {
           var inventory = names.inventory();
           var all = new ArrayList<Change.CreateSnapshot>();
@@ -69,7 +72,12 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult rollBack(RollbackSpec wanted) throws IOException {
-    return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
+    var scope =
+        InventoryScope.of(
+            Stream.concat(Stream.of(wanted.snapshot().path()), Stream.ofNullable(wanted.volume()))
+                .toList());
+    return ChangeRunner.run(
+        context, context.open(wanted.snapshot().system()), scope, names -> rollback(names, wanted));
   }
 
   /// Calls [#rollBack] with the conventions of a restore: a time may select the snapshot without a
@@ -79,7 +87,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws IOException if the caller declines or the audit log cannot be written
   public SnapshotOperationResults rollBackAsRestore(StorageAddress address, boolean keepSnapshot)
       throws IOException {
-    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    var found = ResolvedSnapshot.findAlone(context, VolumeLookup.snapshot(address));
     var volume = found.names().origin(found.snapshot());
     var exact = new StorageAddress(address.system(), found.snapshot().uuid());
     try {
@@ -107,7 +115,7 @@ public record SnapshotService(ServiceContext context) {
   public ChangeSetResult extendStore(StorageAddress address, SizeChange size) throws IOException {
     return ChangeRunner.runOne(
         context,
-        address.system(),
+        address,
         names -> {
           var snapshot = names.snapshot(address.path());
           long storeBytes =
@@ -125,6 +133,7 @@ public record SnapshotService(ServiceContext context) {
       throws IOException {
     return context.read(
         address.system(),
+        scopeOf(address, since),
         (system, names) ->
             ChangedExtent.of(
                 system
@@ -141,6 +150,7 @@ public record SnapshotService(ServiceContext context) {
       StorageAddress address, @Nullable String since, long offset, int limit) throws IOException {
     return context.read(
         address.system(),
+        scopeOf(address, since),
         (system, names) ->
             ChangedExtent.of(
                 system
@@ -157,7 +167,8 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotOperationResults hold(StorageAddress address, String holder) throws IOException {
-    return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
+    return changeHold(
+        ResolvedSnapshot.findAlone(context, VolumeLookup.snapshot(address)), holder, true);
   }
 
   /// Releases a hold.
@@ -168,7 +179,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotOperationResults release(StorageAddress address, String holder, boolean isImplied)
       throws IOException {
-    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    var found = ResolvedSnapshot.findAlone(context, VolumeLookup.snapshot(address));
     if (isImplied) {
       requireHolder(found, holder);
     }
@@ -185,7 +196,7 @@ public record SnapshotService(ServiceContext context) {
   public SnapshotOperationResults verify(
       StorageAddress address, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {
-    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    var found = ResolvedSnapshot.findAlone(context, VolumeLookup.snapshot(address));
     if (context.dryRun()) {
       return found.report(found.dryRun("verify it without making permanent changes"));
     }
@@ -231,6 +242,12 @@ public record SnapshotService(ServiceContext context) {
     }
     return ChangeSet.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
         .withSummary(summary);
+  }
+
+  private static InventoryScope scopeOf(StorageAddress snapshot, @Nullable String since) {
+    return since == null
+        ? InventoryScope.of(snapshot.path())
+        : InventoryScope.of(snapshot.path(), since);
   }
 
   /// A UUID also finds a snapshot in the trash, which may be the base of a copy.

@@ -11,6 +11,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.cluster.RemoteAccessPoint;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -104,7 +105,7 @@ public record ClientGrantService(ServiceContext context) {
   public RemoteVolumeExport export(StorageAddress address, String client, @Nullable Path directory)
       throws IOException {
     var point = RemoteAccessPoint.of(context.open(address.system()).host());
-    var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
+    var volume = context.read(address, (_, names) -> names.volume(address.path()));
     return export(point, volume, requireGrant(volume, client), directory)
         .orElseThrow(() -> new StorageException.Unavailable(notListening(point)));
   }
@@ -140,7 +141,8 @@ public record ClientGrantService(ServiceContext context) {
     var change =
         ChangeRunner.run(
             context,
-            address.system(),
+            target,
+            spec.renew() ? InventoryScope.ALL : InventoryScope.of(address.path()),
             names -> changes(names, names.volume(address.path()), grant, spec.renew()));
     if (!point.isReachable()) {
       context.warn(notListening(point));

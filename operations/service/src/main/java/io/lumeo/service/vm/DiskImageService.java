@@ -22,6 +22,7 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.volume.StagingCopies;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeDamage;
@@ -88,7 +89,7 @@ public record DiskImageService(LocalServiceContext context) {
     var creation =
         new Change.CreateVolume(target.pool().uuid(), name, image.sizeBytes(), new TreeSet<>());
     if (context.dryRun()) {
-      return ChangeRunner.runOne(context, pool.system(), _ -> creation);
+      return ChangeRunner.runOne(context, pool, _ -> creation);
     }
     var _ = system.plan(creation); // rejects the name or the size before the transfer
     try (var workspace = context.workspace(handle.configuration());
@@ -117,7 +118,10 @@ public record DiskImageService(LocalServiceContext context) {
             "volume '%s' of %s imported from %s"
                 .formatted(name, HumanFormat.flooredBytes(image.sizeBytes()), file);
         return ChangeRunner.run(
-            context, pool.system(), _ -> ChangeSet.of(clone).withSummary(summary));
+            context,
+            handle,
+            InventoryScope.existing(clone),
+            _ -> ChangeSet.of(clone).withSummary(summary));
       } finally {
         staging.delete(system, copy);
       }

@@ -15,6 +15,7 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
@@ -47,7 +48,9 @@ public record GuestDiskService(LocalServiceContext context) {
       throws IOException {
     var domain =
         new LibvirtDomain(context.environment().connections().local(false), uri, domainName);
-    var disk = context.read(address.system(), (_, names) -> findDisk(domain, names, address));
+    var disk =
+        context.read(
+            address.system(), InventoryScope.ALL, (_, names) -> findDisk(domain, names, address));
     var wanted =
         new ResizeSpec(
             size == null ? new SizeChange(1, 0) : size, ResizeSpec.Direction.GROW, false, false);
@@ -56,7 +59,7 @@ public record GuestDiskService(LocalServiceContext context) {
       return result;
     }
     // The system may have rounded the size up.
-    var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
+    var volume = context.read(address, (_, names) -> names.volume(address.path()));
     var bytes = HumanFormat.flooredBytes(volume.sizeBytes());
     try {
       resize(context.open(address.system()).host().system(), domain, disk, volume);

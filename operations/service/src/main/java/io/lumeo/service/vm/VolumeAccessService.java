@@ -10,6 +10,7 @@ import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.cluster.RemoteAccessPoint;
 import io.lumeo.service.pool.LibvirtHostService;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -60,7 +61,7 @@ public record VolumeAccessService(ServiceContext context) {
   /// @throws StorageException if the volume does not exist
   /// @throws IOException if the configuration or the CA is unreadable
   public VolumeGrantList list(StorageAddress address) throws IOException {
-    var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
+    var volume = context.read(address, (_, names) -> names.volume(address.path()));
     var point = RemoteAccessPoint.find(context.open(address.system()).host());
     return new VolumeGrantList(
         point.isPresent(),
@@ -76,7 +77,7 @@ public record VolumeAccessService(ServiceContext context) {
     grantee.validate();
     return ChangeRunner.run(
         context,
-        address.system(),
+        address,
         names -> {
           var volume = names.volume(address.path());
           checkAddress(volume, grantee);
@@ -99,7 +100,8 @@ public record VolumeAccessService(ServiceContext context) {
       throws IOException {
     return ChangeRunner.run(
         context,
-        address.system(),
+        context.open(address.system()),
+        InventoryScope.ALL,
         names -> {
           var volume = names.volume(address.path());
           var granted =

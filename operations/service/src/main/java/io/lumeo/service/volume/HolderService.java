@@ -44,7 +44,7 @@ public record HolderService(ServiceContext context) {
   public void publish(VolumeLookup ref, String node) throws IOException {
     ChangeRunner.run(
         context,
-        ref.address().system(),
+        ref.address(),
         names ->
             ChangeSet.of(
                 new Change.UpdateHolders(
@@ -55,7 +55,7 @@ public record HolderService(ServiceContext context) {
       VolumeLookup ref, Change.HolderAction action, @Nullable String client) throws IOException {
     return ChangeRunner.run(
         context,
-        ref.address().system(),
+        ref.address(),
         names -> {
           var volume = ref.resolve(names);
           boolean unblocks = action == Change.HolderAction.UNBLOCK;

@@ -10,6 +10,7 @@ import io.lumeo.service.pool.PoolService;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
@@ -242,7 +243,7 @@ public record ProvisioningService(ServiceContext context) {
 
   /// A stale inventory could lack a volume, which a caller would take for deleted.
   private VolumeNameResolver names() throws IOException {
-    var names = context.read("", (_, resolver) -> resolver);
+    var names = context.read("", InventoryScope.ALL, (_, resolver) -> resolver);
     if (names.inventory().isStale()) {
       throw new StorageException.Unavailable(names.systemName() + ": " + Inventory.STALE_WARNING);
     }

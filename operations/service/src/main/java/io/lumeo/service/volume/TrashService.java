@@ -10,6 +10,7 @@ import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.change.FreedSpaceEstimator;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -39,7 +40,8 @@ public record TrashService(ServiceContext context) {
     var time = Objects.requireNonNullElse(keepFor, Change.Trash.DEFAULT_RETENTION);
     return ChangeRunner.run(
         context,
-        systemOf(refs),
+        context.open(systemOf(refs)),
+        scopeOf(refs),
         names -> {
           var volumes = resolveAll(names, refs, false);
           var changes = each(volumes, uuid -> new Change.Trash(uuid, time), " moved to the trash");
@@ -62,7 +64,8 @@ public record TrashService(ServiceContext context) {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
         context,
-        systemOf(refs),
+        context.open(systemOf(refs)),
+        scopeOf(refs),
         names -> each(resolveAll(names, refs, prompts), Change.Delete::new, " deleted"));
   }
 
@@ -86,7 +89,7 @@ public record TrashService(ServiceContext context) {
   public ChangeSetResult restore(StorageAddress address) throws IOException {
     return ChangeRunner.run(
         context,
-        address.system(),
+        address,
         names -> {
           var volume = names.trashed(address.path());
           return ChangeSet.of(new Change.RestoreFromTrash(volume.uuid()))
@@ -102,7 +105,7 @@ public record TrashService(ServiceContext context) {
   public ChangeSetResult purge(StorageAddress address, boolean early) throws IOException {
     return ChangeRunner.run(
         context,
-        address.system(),
+        address,
         names -> purgeChanges(names.inventory(), List.of(names.trashed(address.path())), early));
   }
 
@@ -111,13 +114,18 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageException if the object does not exist, or the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult purgeAll(String system) throws IOException {
-    var inventory = context.read(system, (_, names) -> names.inventory());
+    var inventory = context.read(system, InventoryScope.ALL, (_, names) -> names.inventory());
     var trash = inventory.volumes().stream().filter(VolumeNameResolver::isTrashed).toList();
     var loss = "everything in the trash will be permanently deleted: " + formatNames(trash);
-    return trash.isEmpty()
-        ? new ChangeSetResult(List.of())
-        : ChangeRunner.run(
-            context, system, _ -> purgeChanges(inventory, trash, true).withLoss(loss));
+    if (trash.isEmpty()) {
+      return new ChangeSetResult(List.of());
+    }
+    var changes = purgeChanges(inventory, trash, true).withLoss(loss);
+    return ChangeRunner.run(context, context.open(system), changes.scope(), _ -> changes);
+  }
+
+  private static InventoryScope scopeOf(List<VolumeLookup> refs) {
+    return InventoryScope.of(refs.stream().map(ref -> ref.address().path()).toList());
   }
 
   private static String systemOf(List<VolumeLookup> refs) throws StorageException {

@@ -9,6 +9,7 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
@@ -47,8 +48,7 @@ public record VolumeService(ServiceContext context) {
   public ChangeSetResult createEncrypted(VolumeSpec wanted) throws IOException {
     var pool =
         context.read(
-            wanted.pool().system(),
-            (_, names) -> PoolService.find(names, wanted.pool().path(), _ -> true));
+            wanted.pool(), (_, names) -> PoolService.find(names, wanted.pool().path(), _ -> true));
     if (!pool.supports(StorageCapability.HOST_ENCRYPTION)) {
       return new EncryptedVolumeCreator(context, pool, wanted).create();
     }
@@ -67,7 +67,7 @@ public record VolumeService(ServiceContext context) {
     }
     return ChangeRunner.run(
         context,
-        wanted.pool().system(),
+        wanted.pool(),
         names -> {
           var pool = PoolService.find(names, wanted.pool().path(), _ -> true);
           var change =
@@ -131,6 +131,7 @@ public record VolumeService(ServiceContext context) {
         ChangeRunner.run(
             context,
             handle,
+            InventoryScope.of(ref.address().path()),
             names -> {
               var volume = ref.resolve(names);
               ref.requireExactNameOrPrompt(names, volume, false);
@@ -222,7 +223,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws IOException if the configuration is unreadable or invalid
   public SpaceUsageExplanation explain(VolumeLookup ref) throws IOException {
     return context.read(
-        ref.system(), (system, names) -> system.space().explain(ref.resolve(names).uuid()));
+        ref.address(), (system, names) -> system.space().explain(ref.resolve(names).uuid()));
   }
 
   private interface ChangeSetBuilder {
@@ -231,7 +232,7 @@ public record VolumeService(ServiceContext context) {
 
   private ChangeSetResult change(VolumeLookup ref, ChangeSetBuilder builder) throws IOException {
     return ChangeRunner.run(
-        context, ref.system(), names -> builder.build(names, ref.resolve(names)));
+        context, ref.address(), names -> builder.build(names, ref.resolve(names)));
   }
 
   private ChangeSetResult changeComplete(VolumeLookup ref, Function<String, Change> ofUuid)

@@ -16,6 +16,7 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -217,6 +218,11 @@ abstract class SimulatedStorage implements Closeable {
     @Override
     public Inventory basicInventory() throws StorageException {
       return dated(system.basicInventory());
+    }
+
+    @Override
+    public Inventory inventory(InventoryScope scope) throws StorageException {
+      return dated(system.inventory(scope));
     }
 
     private Inventory dated(Inventory inventory) {
