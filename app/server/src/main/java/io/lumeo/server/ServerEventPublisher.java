@@ -8,6 +8,7 @@ import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.alerts.AlertEngine;
+import io.lumeo.alerts.AlertSummary;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -26,6 +27,8 @@ import io.lumeo.rest.operations.VolumeView;
 import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeCounts;
+import io.lumeo.storage.VolumeDifference;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -35,7 +38,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,8 +57,10 @@ final class ServerEventPublisher implements MonitoringListener {
   private final Scan scan;
   private final Predicate<HostSettings> isServed;
 
-  /// The volumes of the last poll, by system and uuid. The polls of one system are in order.
-  private final Map<String, Map<String, Version>> volumes = new ConcurrentHashMap<>();
+  /// The last successful poll, by system. The polls of one system are in order.
+  private final Map<String, Published> published = new ConcurrentHashMap<>();
+
+  private record Published(Inventory inventory, VolumeCounts counts) {}
 
   /// A volume's settable fields; a change in usage is no event.
   private record Version(String name, long sizeBytes, int tags, @Nullable Long quotaBytes) {}
@@ -92,31 +96,43 @@ final class ServerEventPublisher implements MonitoringListener {
     if (poll instanceof PollResult.Success seen) {
       publishVolumes(seen.inventory(), statuses, member.commandTarget());
     }
+    var inventory = member.cachedInventory();
+    var counts =
+        inventory
+            .map(seen -> published.get(seen.system()))
+            .map(Published::counts)
+            .orElse(VolumeCounts.NONE);
     events.publish(
         ServerEventBus.Type.SYSTEM,
-        StorageSystemView.of(member, statuses, isServed.test(settings)));
+        StorageSystemView.of(member, inventory, counts, statuses, isServed.test(settings)));
   }
 
   /// The first poll publishes no events.
   private void publishVolumes(
       Inventory seen, HealthOverview statuses, RemedyCommandTarget commands) {
-    var live =
-        seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
-    var now = live.stream().collect(Collectors.toMap(Volume::uuid, ServerEventPublisher::version));
-    var before = volumes.put(seen.system(), now);
-    if (before == null || before.equals(now)) {
+    var earlier = published.get(seen.system());
+    if (earlier == null) {
+      published.put(seen.system(), new Published(seen, VolumeCounts.of(seen)));
       return;
     }
-    live.stream()
-        .filter(volume -> !version(volume).equals(before.get(volume.uuid())))
-        .map(VolumeView.in(seen, statuses, commands, Map.of()))
-        .forEach(view -> events.publish(ServerEventBus.Type.VOLUME, view));
-    before.forEach((uuid, was) -> {
-      if (!now.containsKey(uuid)) {
+    var differences = VolumeDifference.between(earlier.inventory(), seen);
+    published.put(seen.system(), new Published(seen, earlier.counts().after(differences)));
+    var views = VolumeView.in(seen, statuses, commands, Map.of());
+    for (var difference : differences) {
+      var before = outsideTrash(difference.before());
+      var after = outsideTrash(difference.after());
+      if (after != null && (before == null || !version(before).equals(version(after)))) {
+        events.publish(ServerEventBus.Type.VOLUME, views.apply(after));
+      } else if (after == null && before != null) {
         events.publish(
-            ServerEventBus.Type.VOLUME, new VolumeRemoved(seen.system(), uuid, was.name(), true));
+            ServerEventBus.Type.VOLUME,
+            new VolumeRemoved(seen.system(), before.uuid(), before.name(), true));
       }
-    });
+    }
+  }
+
+  private static @Nullable Volume outsideTrash(@Nullable Volume volume) {
+    return volume == null || VolumeNameResolver.isTrashed(volume) ? null : volume;
   }
 
   private static Version version(Volume volume) {
@@ -178,7 +194,7 @@ final class ServerEventPublisher implements MonitoringListener {
 
     private long lastPublished;
     private AlertEngine.Revision alertRevision;
-    private Map<String, AlertView> alerts;
+    private Map<String, AlertSummary> alerts;
     private @Nullable ThinPoolView seen;
 
     Scan(AgentState state, TaskManager tasks, Optional<PoolHandle> pool) throws IOException {
@@ -187,7 +203,7 @@ final class ServerEventPublisher implements MonitoringListener {
       this.pool = pool;
       this.lastPublished = lastLine();
       this.alertRevision = watch.alertRevision();
-      this.alerts = alertsNow();
+      this.alerts = alertsOf(alertRevision);
       this.seen = pool.isPresent() ? pool.get().pool() : null;
     }
 
@@ -260,10 +276,13 @@ final class ServerEventPublisher implements MonitoringListener {
       if (revision.equals(alertRevision)) {
         return;
       }
-      var now = alertsNow();
+      var now = alertsOf(revision);
       now.forEach((id, alert) -> {
-        if (!isSame(alerts.get(id), alert)) {
-          events.publish(ServerEventBus.Type.ALERT, alert);
+        var before = alerts.get(id);
+        if (before == null || !before.isLike(alert)) {
+          events.publish(
+              ServerEventBus.Type.ALERT,
+              AlertView.of(watch.details(revision, alert.alert()), watch.commandOptions()));
         }
       });
       alerts.keySet().stream()
@@ -273,19 +292,9 @@ final class ServerEventPublisher implements MonitoringListener {
       alertRevision = revision;
     }
 
-    private Map<String, AlertView> alertsNow() {
-      return watch.alerts().stream()
-          .map(known -> AlertView.of(known, watch.commandOptions()))
-          .collect(Collectors.toMap(AlertView::id, alert -> alert));
-    }
-
-    private static boolean isSame(@Nullable AlertView before, AlertView now) {
-      return before != null
-          && before.state() == now.state()
-          && before.severity() == now.severity()
-          && before.status() == now.status()
-          && before.remedies().equals(now.remedies())
-          && Objects.equals(before.silencedBy(), now.silencedBy());
+    private Map<String, AlertSummary> alertsOf(AlertEngine.Revision revision) {
+      return watch.alerts(revision).stream()
+          .collect(Collectors.toMap(one -> one.alert().fingerprint(), one -> one));
     }
   }
 }

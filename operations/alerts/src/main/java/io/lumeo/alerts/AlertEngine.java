@@ -100,7 +100,11 @@ public final class AlertEngine {
   }
 
   /// What [#details] depends on. While it stays equal, only the times in the alerts' texts change.
-  public record Revision(AlertState state, AlertSettings settings, List<Silence> activeSilences) {}
+  public record Revision(AlertState state, AlertSettings settings, List<Silence> activeSilences) {
+    private AlertSettings settingsWithSilences() {
+      return settings.withSilences(activeSilences);
+    }
+  }
 
   private record ChannelStats(long delivered, long failed, boolean isFailing) {
     ChannelStats plus(NotificationDeliveryAttempt.Result result) {
@@ -372,7 +376,18 @@ public final class AlertEngine {
 
   /// The status of everything, as of the last evaluation.
   public HealthOverview statuses() {
-    return new HealthOverview(setup.settings().rules(), details());
+    return HealthOverview.ofSummaries(setup.settings().rules(), summaries(revision()));
+  }
+
+  /// The alerts of a revision, without their texts.
+  public List<AlertSummary> summaries(Revision revision) {
+    return AlertEvaluator.summaries(
+        revision.state(), revision.settingsWithSilences(), clock.instant());
+  }
+
+  /// Renders one alert of a revision.
+  public AlertDetails details(Revision revision, Alert alert) {
+    return AlertEvaluator.details(alert, revision.settingsWithSilences(), clock.instant());
   }
 
   /// The silences of the configuration and those that were added, ended ones included.

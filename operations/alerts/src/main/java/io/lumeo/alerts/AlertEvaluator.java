@@ -115,6 +115,16 @@ public final class AlertEvaluator {
     return new AlertEvaluator(settings, now).known(state.alerts());
   }
 
+  /// The alerts of [#known(AlertState, AlertSettings, Instant)], unsorted and without their texts.
+  static List<AlertSummary> summaries(AlertState state, AlertSettings settings, Instant now) {
+    var evaluator = new AlertEvaluator(settings, now);
+    return evaluator.leading(state.alerts()).stream().map(evaluator::summary).toList();
+  }
+
+  static AlertDetails details(Alert alert, AlertSettings settings, Instant now) {
+    return new AlertEvaluator(settings, now).known(alert);
+  }
+
   private List<AlertDetails> known(List<Alert> alerts) {
     return leading(alerts).stream()
         .map(this::known)
@@ -126,20 +136,29 @@ public final class AlertEvaluator {
         .toList();
   }
 
-  private AlertDetails known(Alert alert) {
+  private AlertSummary summary(Alert alert) {
     var current = currentSeverity(alert);
     var severity =
         current.filter(_ -> alert.phase() == Alert.Phase.PENDING).orElseGet(() -> severity(alert));
-    var notice = notice(AlertNotification.Kind.STILL_FIRING, alert, severity);
+    return new AlertSummary(
+        alert,
+        severity,
+        current.map(DisplayedHealthStatus::of).orElse(DisplayedHealthStatus.OK),
+        silence(alert, severity));
+  }
+
+  private AlertDetails known(Alert alert) {
+    var summary = summary(alert);
+    var notice = notice(AlertNotification.Kind.STILL_FIRING, alert, summary.severity());
     return new AlertDetails(
         alert,
         AlertText.displayed(
                 Objects.requireNonNull(rules.get(alert.rule())), alert, settings.shellOf(alert))
-            .withSeverity(severity),
-        current.map(DisplayedHealthStatus::of).orElse(DisplayedHealthStatus.OK),
+            .withSeverity(summary.severity()),
+        summary.status(),
         notice.text(),
         alert.phase() == Alert.Phase.FIRING ? notice.begunAt() : alert.changedAt(),
-        silence(alert, notice.severity()));
+        summary.silence());
   }
 
   /// The severity of an alert's condition at the last evaluation; empty if it did not hold.

@@ -31,12 +31,18 @@ public final class HealthOverview {
   /// @param rules those in force
   public HealthOverview(List<AlertRule> rules, List<AlertDetails> alerts) {
     this.rules = List.copyOf(rules);
-    for (var known : alerts) {
-      var alert = known.alert();
-      systems.merge(alert.system(), known.status(), DisplayedHealthStatus::or);
-      subjects.merge(
-          List.of(alert.system(), alert.subject()), known.status(), DisplayedHealthStatus::or);
-    }
+    alerts.forEach(known -> add(known.alert(), known.status()));
+  }
+
+  static HealthOverview ofSummaries(List<AlertRule> rules, List<AlertSummary> alerts) {
+    var overview = new HealthOverview(rules, List.of());
+    alerts.forEach(summary -> overview.add(summary.alert(), summary.status()));
+    return overview;
+  }
+
+  private void add(Alert alert, DisplayedHealthStatus status) {
+    systems.merge(alert.system(), status, DisplayedHealthStatus::or);
+    subjects.merge(List.of(alert.system(), alert.subject()), status, DisplayedHealthStatus::or);
   }
 
   /// The worst status of all alerts, including those without a system.

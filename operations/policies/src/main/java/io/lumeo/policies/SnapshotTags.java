@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,8 @@ public final class SnapshotTags {
   private static final String GROUP = "lumeo.group=";
   private static final String NAME = "lumeo.name=";
   private static final String WRITABLE = "lumeo.writable";
+
+  private static final Pattern EPOCH_SECONDS = Pattern.compile("-?\\d{1,11}");
 
   private SnapshotTags() {}
 
@@ -120,7 +123,7 @@ public final class SnapshotTags {
       return null;
     }
     // Tags are untrusted input.
-    return PolicyIdValidator.isValid(policy) && scheduled.matches("-?\\d{1,11}")
+    return PolicyIdValidator.isValid(policy) && EPOCH_SECONDS.matcher(scheduled).matches()
         ? new PolicyRunKey(policy, Instant.ofEpochSecond(Long.parseLong(scheduled)))
         : null;
   }
@@ -161,8 +164,12 @@ public final class SnapshotTags {
   }
 
   private static @Nullable String value(SortedSet<String> tags, String prefix) {
-    var values = values(tags, prefix);
-    return values.isEmpty() ? null : values.first();
+    for (var tag : tags) {
+      if (tag.startsWith(prefix)) {
+        return tag.substring(prefix.length());
+      }
+    }
+    return null;
   }
 
   private static SortedSet<String> values(SortedSet<String> tags, String prefix) {

@@ -7,8 +7,7 @@ import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.VolumeCounts;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -60,13 +59,22 @@ public record StorageSystemView(
       Optional<Inventory> inventory,
       HealthOverview statuses,
       boolean served) {
+    return of(
+        member,
+        inventory,
+        inventory.map(VolumeCounts::of).orElse(VolumeCounts.NONE),
+        statuses,
+        served);
+  }
+
+  /// The view of a system with an inventory that the caller has counted.
+  public static StorageSystemView of(
+      RegisteredStorageSystem member,
+      Optional<Inventory> inventory,
+      VolumeCounts counts,
+      HealthOverview statuses,
+      boolean served) {
     var space = inventory.map(Inventory::totalSpace).orElse(new SpaceUsage(0, 0));
-    var volumes =
-        inventory.stream()
-            .flatMap(seen -> seen.volumes().stream())
-            .filter(volume -> !VolumeNameResolver.isTrashed(volume))
-            .toList();
-    var snapshots = (int) volumes.stream().filter(Volume::isSnapshot).count();
     return new StorageSystemView(
         member.name(),
         member.settings().location().kind(),
@@ -86,8 +94,8 @@ public record StorageSystemView(
             : inventory.filter(Inventory::isStale).map(_ -> Inventory.STALE_WARNING).orElse(null),
         inventory.map(Inventory::takenAt).orElse(null),
         inventory.map(seen -> seen.pools().size()).orElse(0),
-        volumes.size() - snapshots,
-        snapshots,
+        counts.volumes(),
+        counts.snapshots(),
         space.sizeBytes(),
         space.usedBytes(),
         space.freeBytes(),

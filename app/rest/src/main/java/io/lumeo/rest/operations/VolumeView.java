@@ -20,9 +20,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot of any system.
@@ -113,15 +111,12 @@ public record VolumeView(
       HealthOverview statuses,
       RemedyCommandTarget commands,
       Map<String, Count> counts) {
-    var facts =
-        VolumeSelection.snapshots(inventory, Set.of()).stream()
-            .collect(Collectors.toMap(RetentionCandidate::uuid, Function.identity()));
     var names = new VolumeNameResolver(inventory);
     return volume ->
         of(
             inventory,
             volume,
-            facts.get(volume.uuid()),
+            VolumeSelection.isSubjectToRetention(volume) ? VolumeSelection.facts(volume) : null,
             names,
             statuses,
             commands,

@@ -8,8 +8,8 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDifference;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +35,11 @@ public final class SizeIncreaseDetector {
         before.pool(pool.uuid()).ifPresent(was -> extensions.compare(was, pool));
       }
     }
-    var sizes = new HashMap<String, Long>();
-    before.volumes().forEach(volume -> sizes.put(volume.uuid(), sizeBytes(volume)));
-    now.volumes()
-        .forEach(volume -> extensions.compare(sizes.getOrDefault(volume.uuid(), 0L), volume));
+    for (var difference : VolumeDifference.between(before, now)) {
+      if (difference.before() != null && difference.after() != null) {
+        extensions.compare(sizeBytes(difference.before()), difference.after());
+      }
+    }
     return extensions.found;
   }
 

@@ -14,6 +14,7 @@ import io.lumeo.agent.forecast.SizeIncreaseDetector;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.AlertEngine;
+import io.lumeo.alerts.AlertSummary;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
@@ -277,6 +278,16 @@ public final class AgentMonitoring implements MonitoringListener {
   /// Returns the revision of [#alerts], to detect a change without rendering them.
   public AlertEngine.Revision alertRevision() {
     return alerting.revision();
+  }
+
+  /// The alerts of a revision, without their texts.
+  public List<AlertSummary> alerts(AlertEngine.Revision revision) {
+    return alerting.summaries(revision);
+  }
+
+  /// Renders one alert of a revision.
+  public AlertDetails details(AlertEngine.Revision revision, Alert alert) {
+    return alerting.details(revision, alert);
   }
 
   /// The options by which a pasted command finds this agent's configuration.

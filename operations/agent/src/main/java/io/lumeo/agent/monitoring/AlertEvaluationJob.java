@@ -127,13 +127,24 @@ final class AlertEvaluationJob implements PeriodicJob {
       inputs.monitors().retain(current);
       alerting.reconfigure(setup(current, HostStatus.inventories(inputs.monitors().status())));
       var observations = observations(current, now);
-      page.update(observations, now);
+      var hosts = inputs.monitors().status();
+      page.update(observations, () -> volumeProperties(hosts), now);
       alerting.evaluate(
           Stream.concat(observations.stream(), news.stream()).toList(), this::advisor);
       return current;
     } finally {
       evaluating.unlock();
     }
+  }
+
+  private static List<MetricSample> volumeProperties(List<HostStatus> hosts) {
+    var samples = new ArrayList<MetricSample>();
+    for (var host : hosts) {
+      if (host.lastPoll() instanceof PollResult.Success seen) {
+        samples.addAll(StorageMetrics.ofVolumeProperties(seen.inventory(), seen.usage()));
+      }
+    }
+    return samples;
   }
 
   /// The advisor uses the cached host state, so that alerts never wait for a host.

@@ -58,7 +58,7 @@ final class HostMetrics {
   private HostMetrics(PollResult.Success poll, Instant now) {
     this.inventory = poll.inventory();
     this.now = now;
-    this.seen = new ArrayList<>(StorageMetrics.of(inventory, poll.usage(), now));
+    this.seen = new ArrayList<>(StorageMetrics.ofConditions(inventory, poll.usage(), now));
     addSample(
         "",
         Metric.SCRAPE_DURATION_SECONDS,

@@ -12,6 +12,7 @@ import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
@@ -118,6 +119,9 @@ final class HostMonitor {
       series.put(SeriesMetric.METADATA_USED, SeriesMetric.METADATA_SIZE, pool.metadata());
     }
     for (var volume : inventory.volumes()) {
+      if (volume.kind() == Volume.Kind.THIN_SNAPSHOT && volume.readOnly()) {
+        continue; // its usage never changes
+      }
       var series = new Series(values, inventory.system(), volume.uuid());
       var state = volume.health().state();
       // An invalid snapshot no longer fills, and its usage is meaningless.

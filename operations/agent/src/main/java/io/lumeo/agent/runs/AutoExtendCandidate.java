@@ -106,6 +106,8 @@ public record AutoExtendCandidate(
                 .filter(pool -> pool.isThin() && !pool.sharesAllSpace())
                 .flatMap(finder::ofPool),
             inventory.volumes().stream()
+                .filter(volume ->
+                    volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT || volume.fileSystem() != null)
                 .filter(volume -> !VolumeTags.isInTrash(volume.tags()))
                 .flatMap(finder::ofVolume))
         .toList();

@@ -92,13 +92,16 @@ public final class VolumeSelection {
   }
 
   static Stream<Volume> snapshotVolumes(Inventory inventory) {
-    return inventory.volumes().stream()
-        .filter(volume ->
-            volume.isSnapshot()
-                && !VolumeTags.isInTrash(volume.tags())
-                && !volume.tags().contains(VolumeTags.DIVERGED)
-                && !VolumeTags.isIncompleteCopy(volume.tags())
-                && !volume.tags().contains(VolumeTags.VERIFY));
+    return inventory.volumes().stream().filter(VolumeSelection::isSubjectToRetention);
+  }
+
+  /// Whether it is one of the [#snapshots].
+  public static boolean isSubjectToRetention(Volume volume) {
+    return volume.isSnapshot()
+        && !VolumeTags.isInTrash(volume.tags())
+        && !volume.tags().contains(VolumeTags.DIVERGED)
+        && !VolumeTags.isIncompleteCopy(volume.tags())
+        && !volume.tags().contains(VolumeTags.VERIFY);
   }
 
   public static RetentionCandidate facts(Volume snapshot) {

@@ -32,6 +32,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// The Prometheus metrics page, from the last poll. A scrape never touches storage;
 /// `lumeo_scrape_age_seconds` gives the age of the data.
@@ -46,16 +48,23 @@ public final class PrometheusMetricsPage {
   private static final String QUANTILE = "quantile";
   private static final String BOUND = "le";
 
-  private volatile Poll poll = new Poll(List.of(), Instant.EPOCH);
+  private volatile Poll poll = new Poll(List.of(), List::of, Instant.EPOCH);
 
   /// Creates an empty page.
   public PrometheusMetricsPage() {}
 
-  private record Poll(List<MetricSample> observations, Instant at) {}
+  private record Poll(
+      List<MetricSample> observations, Supplier<List<MetricSample>> deferred, Instant at) {}
 
   /// Takes the observations of a new poll.
   public void update(List<MetricSample> observations, Instant at) {
-    poll = new Poll(List.copyOf(observations), at);
+    update(observations, List::of, at);
+  }
+
+  /// Like [#update(List, Instant)], with further samples that are computed only for a scrape.
+  public void update(
+      List<MetricSample> observations, Supplier<List<MetricSample>> deferred, Instant at) {
+    poll = new Poll(List.copyOf(observations), deferred, at);
   }
 
   /// The page in Prometheus' text format.
@@ -90,7 +99,8 @@ public final class PrometheusMetricsPage {
   private Map<String, List<MetricSample>> series(Instant now) {
     var last = poll;
     var byName = new HashMap<String, List<MetricSample>>();
-    for (var observation : last.observations()) {
+    for (var observation :
+        Stream.concat(last.observations().stream(), last.deferred().get().stream()).toList()) {
       byName.computeIfAbsent(observation.metric(), name -> new ArrayList<>()).add(observation);
     }
     if (!last.at().equals(Instant.EPOCH)) {

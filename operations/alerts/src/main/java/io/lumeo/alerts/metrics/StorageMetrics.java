@@ -27,6 +27,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -55,13 +57,32 @@ public final class StorageMetrics {
   ///
   /// @param fresher newer usage figures, which override the inventory's
   public static List<MetricSample> of(Inventory inventory, List<UsageSample> fresher, Instant now) {
+    return Stream.concat(
+            ofConditions(inventory, fresher, now).stream(),
+            ofVolumeProperties(inventory, fresher).stream())
+        .toList();
+  }
+
+  /// The part of [#of] that describes each volume and snapshot. No alert rule reads it.
+  public static List<MetricSample> ofVolumeProperties(
+      Inventory inventory, List<UsageSample> fresher) {
+    var observations = new StorageMetrics(inventory.withUsage(fresher));
+    observations.volumes(_ -> true, observations::properties);
+    return List.copyOf(observations.samples);
+  }
+
+  /// The rest of [#of]: the host, its pools, and the volumes that can fill up.
+  public static List<MetricSample> ofConditions(
+      Inventory inventory, List<UsageSample> fresher, Instant now) {
     var current = inventory.withUsage(fresher);
     var observations = new StorageMetrics(current);
     var host = Map.of("host", inventory.system());
     observations.addSample(Metric.HOST_UP, host, 1);
     observations.addSample(Metric.INVENTORY_AGE_SECONDS, host, seconds(inventory.takenAt(), now));
     current.pools().stream().filter(pool -> !pool.sharesAllSpace()).forEach(observations::pool);
-    observations.volumes(current.volumes());
+    observations.volumes(
+        volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT || volume.fileSystem() != null,
+        observations::conditions);
     return List.copyOf(observations.samples);
   }
 
@@ -330,10 +351,13 @@ public final class StorageMetrics {
 
   /// On Ceph, snapshots of two volumes can have the same stored name. Series must be unique, so
   /// these are labeled `VOLUME@SNAPSHOT`.
-  private void volumes(List<Volume> volumes) {
+  private void volumes(Predicate<Volume> filter, BiConsumer<Volume, Map<String, String>> sampler) {
+    var volumes = inventory.volumes().stream().filter(filter).toList();
     var names = new VolumeNameResolver(inventory);
+    var storedNames = volumes.stream().map(Volume::storedName).collect(Collectors.toSet());
     var counts =
-        volumes.stream()
+        inventory.volumes().stream()
+            .filter(volume -> storedNames.contains(volume.storedName()))
             .collect(
                 Collectors.groupingBy(
                     volume -> List.of(volume.pool(), volume.storedName()), Collectors.counting()));
@@ -343,12 +367,12 @@ public final class StorageMetrics {
           && counts.getOrDefault(List.of(volume.pool(), volume.storedName()), 0L) > 1) {
         labels.put("lv", names.ownerName(volume).orElse(volume.origin()) + "@" + volume.name());
       }
-      volume(volume, labels);
+      subject = volume.uuid();
+      sampler.accept(volume, labels);
     }
   }
 
-  private void volume(Volume volume, Map<String, String> labels) {
-    subject = volume.uuid();
+  private void properties(Volume volume, Map<String, String> labels) {
     var kind = volume.kind().name().toLowerCase(Locale.ROOT);
     var origin = Objects.requireNonNullElse(volume.origin(), "");
     addSample(
@@ -367,17 +391,21 @@ public final class StorageMetrics {
       addSample(Metric.SNAPSHOT_CREATED_TIMESTAMP_SECONDS, labels, seconds(createdAt));
     }
 
+    var data = volume.data();
+    if (data != null
+        && (volume.kind() == Volume.Kind.THIN || volume.kind() == Volume.Kind.THIN_SNAPSHOT)) {
+      addSample(Metric.LV_MAPPED_BYTES, labels, data.usedBytes());
+    }
+  }
+
+  private void conditions(Volume volume, Map<String, String> labels) {
     var isClassic = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
     if (isClassic && VolumeTags.isInTrash(volume.tags())) {
       return; // a trashed snapshot needs no alert when it fills or overflows
     }
     var data = volume.data();
-    if (data != null) {
-      switch (volume.kind()) {
-        case CLASSIC_SNAPSHOT -> addSample(Metric.SNAPSHOT_COW_USED_RATIO, labels, data.ratio());
-        case THIN, THIN_SNAPSHOT -> addSample(Metric.LV_MAPPED_BYTES, labels, data.usedBytes());
-        case THICK, OTHER -> {}
-      }
+    if (isClassic && data != null) {
+      addSample(Metric.SNAPSHOT_COW_USED_RATIO, labels, data.ratio());
     }
     if (isClassic) {
       addSample(

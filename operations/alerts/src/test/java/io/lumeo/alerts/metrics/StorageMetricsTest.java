@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.EvaluatorHarness;
 import io.lumeo.alerts.InventoryFixtures;
 import io.lumeo.common.supervisor.ComponentSupervisor;
@@ -33,6 +34,17 @@ class StorageMetricsTest {
   private static final Instant NOW = InventoryFixtures.TAKEN.plusSeconds(30);
   private static final Map<String, String> POOL =
       Map.of("host", "db1", "vg", "vg0", "pool", "pool0");
+
+  @Test
+  void noAlertRuleReadsThePropertiesOfVolumes() {
+    var properties = StorageMetrics.ofVolumeProperties(InventoryFixtures.db1(), List.of());
+
+    assertThat(properties).isNotEmpty();
+    for (var metric : properties.stream().map(MetricSample::metric).distinct().toList()) {
+      assertThat(BuiltInAlertRules.defaults())
+          .noneMatch(rule -> rule.measure().expression().contains(metric));
+    }
+  }
 
   @Test
   void everythingSeenIsAMetricThatExistsWithItsLabels() {
