@@ -47,6 +47,7 @@ public final class BenchmarkMain {
           "process",
           "metadata",
           "server",
+          "commands",
           "hosts");
 
   private final Path root = Path.of(System.getProperty("lumeo.root", ".")).toAbsolutePath();
@@ -146,6 +147,7 @@ public final class BenchmarkMain {
       case "process" -> ProcessBenchmark.run(lumeo, scratch);
       case "metadata" -> MetadataBenchmark.run(lumeo, scratch);
       case "server" -> ServerBenchmark.run(lumeo, scratch);
+      case "commands" -> CommandCostBenchmark.run(lumeo, scratch);
       case "digest" -> LvmReportParsingBenchmark.run(scratch);
       case "doctor" -> DoctorBenchmark.run(lumeo, scratch);
       case "agent" -> AgentBenchmark.run(lumeo, scratch);
@@ -153,7 +155,7 @@ public final class BenchmarkMain {
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are disk, peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale, scale-volumes,"
+              ("no part '%s'; there are disk, peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, commands, scale, scale-volumes,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-overload, cluster-fairness, cluster-tiers, cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
