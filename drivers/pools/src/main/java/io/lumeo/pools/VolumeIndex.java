@@ -11,11 +11,9 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +22,26 @@ import org.jspecify.annotations.Nullable;
 final class VolumeIndex {
   static final VolumeIndex EMPTY =
       new VolumeIndex(
-          VolumeChanges.NO_REVISION, new CopyOnWriteMap<>(), new CopyOnWriteMap<>(), Totals.ZERO);
+          VolumeChanges.NO_REVISION,
+          new CopyOnWriteMap<>(),
+          new Lookup(VolumeIndex::nameKeys, new CopyOnWriteMap<>()),
+          new Lookup(VolumeIndex::originKeys, new CopyOnWriteMap<>()),
+          Totals.ZERO);
 
   static final Comparator<IndexedVolume> BY_NAME = Comparator.comparing(one -> one.volume().name());
 
+  /// The key in `byOrigin` of everything that is not a snapshot. No name has a slash.
+  private static final String NO_SNAPSHOT = "/";
+
   private final long revision;
-  private final CopyOnWriteMap<ThinDeviceId, IndexedVolume> byId;
-  private final CopyOnWriteMap<Key, Set<ThinDeviceId>> byKey;
+  private final CopyOnWriteMap<Integer, IndexedVolume> byId;
+
+  /// By UUID, and by each name that a volume has or had before the trash.
+  private final Lookup byName;
+
+  /// By the UUID and by the stored name of the origin.
+  private final Lookup byOrigin;
+
   private final Totals totals;
 
   /// Only a complete inventory needs these two, and an idle server reuses them.
@@ -38,35 +49,36 @@ final class VolumeIndex {
 
   private volatile @Nullable NbdExportNameResolver exportNames;
 
-  /// What volumes are looked up by.
-  private record Key(Kind kind, String text) {
-    static final Key NO_SNAPSHOT = new Key(Kind.NO_SNAPSHOT, "");
-
-    enum Kind {
-      /// A UUID, or any name that the volume has or had before the trash.
-      NAME,
-
-      /// The UUID or stored name of its origin.
-      ORIGIN,
-      NO_SNAPSHOT
+  /// Volumes by any number of keys each.
+  private record Lookup(
+      Function<IndexedVolume, List<String>> keys, CopyOnWriteMap<String, List<IndexedVolume>> map) {
+    Stream<IndexedVolume> get(String key) {
+      return map.get(key).orElse(List.of()).stream();
     }
 
-    static List<Key> allOf(IndexedVolume one) {
-      var volume = one.volume();
-      var keys = new ArrayList<Key>();
-      for (var name : List.of(one.uuid(), volume.name(), one.name(), one.ownName())) {
-        keys.add(new Key(Kind.NAME, name));
+    Lookup with(List<IndexedVolume> removed, List<IndexedVolume> added) {
+      var copies = new HashMap<String, List<IndexedVolume>>();
+      Function<String, List<IndexedVolume>> copy =
+          key -> new ArrayList<>(map.get(key).orElse(List.of()));
+      for (var one : removed) {
+        for (var key : keys.apply(one)) {
+          copies.computeIfAbsent(key, copy).remove(one);
+        }
       }
-      if (one.taggedOrigin() != null) {
-        keys.add(new Key(Kind.ORIGIN, one.taggedOrigin()));
+      for (var one : added) {
+        for (var key : keys.apply(one)) {
+          copies.computeIfAbsent(key, copy).add(one);
+        }
       }
-      if (volume.origin() != null) {
-        keys.add(new Key(Kind.ORIGIN, volume.origin()));
-      }
-      if (!volume.isSnapshot()) {
-        keys.add(NO_SNAPSHOT);
-      }
-      return keys;
+      var editor = map.edit();
+      copies.forEach((key, members) -> {
+        if (members.isEmpty()) {
+          editor.remove(key);
+        } else {
+          editor.put(key, members);
+        }
+      });
+      return new Lookup(keys, editor.build());
     }
   }
 
@@ -108,12 +120,14 @@ final class VolumeIndex {
 
   private VolumeIndex(
       long revision,
-      CopyOnWriteMap<ThinDeviceId, IndexedVolume> byId,
-      CopyOnWriteMap<Key, Set<ThinDeviceId>> byKey,
+      CopyOnWriteMap<Integer, IndexedVolume> byId,
+      Lookup byName,
+      Lookup byOrigin,
       Totals totals) {
     this.revision = revision;
     this.byId = byId;
-    this.byKey = byKey;
+    this.byName = byName;
+    this.byOrigin = byOrigin;
     this.totals = totals;
   }
 
@@ -131,33 +145,43 @@ final class VolumeIndex {
   }
 
   private VolumeIndex with(long newer, List<IndexedVolume> current, List<ThinDeviceId> deleted) {
+    var changed = Stream.concat(deleted.stream(), current.stream().map(one -> one.volume().id()));
+    var outdated = changed.flatMap(id -> byId.get(id.value()).stream()).toList();
     var volumes = byId.edit();
-    var members = new HashMap<Key, Set<ThinDeviceId>>();
     var counted = totals;
-    var outdated = Stream.concat(deleted.stream(), current.stream().map(one -> one.volume().id()));
-    for (var old : outdated.flatMap(id -> byId.get(id).stream()).toList()) {
-      volumes.remove(old.volume().id());
-      Key.allOf(old).forEach(key -> copyOfMembers(key, members).remove(old.volume().id()));
-      counted = counted.plus(old, -1);
+    for (var one : outdated) {
+      volumes.remove(one.volume().id().value());
+      counted = counted.plus(one, -1);
     }
     for (var one : current) {
-      volumes.put(one.volume().id(), one);
-      Key.allOf(one).forEach(key -> copyOfMembers(key, members).add(one.volume().id()));
+      volumes.put(one.volume().id().value(), one);
       counted = counted.plus(one, 1);
     }
-    var keys = byKey.edit();
-    members.forEach((key, ids) -> {
-      if (ids.isEmpty()) {
-        keys.remove(key);
-      } else {
-        keys.put(key, Set.copyOf(ids));
-      }
-    });
-    return new VolumeIndex(newer, volumes.build(), keys.build(), counted);
+    return new VolumeIndex(
+        newer,
+        volumes.build(),
+        byName.with(outdated, current),
+        byOrigin.with(outdated, current),
+        counted);
   }
 
-  private Set<ThinDeviceId> copyOfMembers(Key key, Map<Key, Set<ThinDeviceId>> copies) {
-    return copies.computeIfAbsent(key, _ -> new HashSet<>(byKey.get(key).orElse(Set.of())));
+  private static List<String> nameKeys(IndexedVolume one) {
+    return distinct(one.uuid(), one.volume().name(), one.name(), one.trashedName());
+  }
+
+  private static List<String> originKeys(IndexedVolume one) {
+    return distinct(
+        one.taggedOrigin(), one.volume().origin(), one.volume().isSnapshot() ? null : NO_SNAPSHOT);
+  }
+
+  private static List<String> distinct(@Nullable String... keys) {
+    var distinct = new ArrayList<String>(keys.length);
+    for (var key : keys) {
+      if (key != null && !distinct.contains(key)) {
+        distinct.add(key);
+      }
+    }
+    return distinct;
   }
 
   Totals totals() {
@@ -190,7 +214,7 @@ final class VolumeIndex {
 
   /// Returns the entry of a volume that is known to be in this index.
   IndexedVolume get(ThinVolume volume) {
-    return byId.get(volume.id()).orElseThrow();
+    return byId.get(volume.id().value()).orElseThrow();
   }
 
   Optional<IndexedVolume> byUuid(String uuid) {
@@ -203,22 +227,18 @@ final class VolumeIndex {
 
   /// The volumes that have this UUID or name, or had the name before the trash.
   Stream<IndexedVolume> named(String name) {
-    return members(new Key(Key.Kind.NAME, name));
+    return byName.get(name);
   }
 
   /// The snapshots and clones of a volume, which need not be in this pool any more.
   Stream<IndexedVolume> derivedFrom(String uuid) {
     return Stream.concat(Stream.of(uuid), byUuid(uuid).map(one -> one.volume().name()).stream())
-        .flatMap(origin -> members(new Key(Key.Kind.ORIGIN, origin)))
+        .flatMap(byOrigin::get)
         .filter(one -> uuid.equals(origin(one)));
   }
 
   Stream<IndexedVolume> withoutSnapshots() {
-    return members(Key.NO_SNAPSHOT);
-  }
-
-  private Stream<IndexedVolume> members(Key key) {
-    return byKey.get(key).orElse(Set.of()).stream().map(id -> byId.get(id).orElseThrow());
+    return byOrigin.get(NO_SNAPSHOT);
   }
 
   VolumeRef ref(IndexedVolume one) {
