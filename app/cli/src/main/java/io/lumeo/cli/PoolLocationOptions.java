@@ -34,8 +34,6 @@ public class PoolLocationOptions {
   @Mixin PoolFileOptions fileOptions = new PoolFileOptions();
 
   /// The pool directory.
-  ///
-  /// @throws IOException if the default directory is unreadable or untrusted
   public Path directory() throws IOException {
     if (directory == null) {
       directory = PoolDirectoryLocator.defaultDirectory(variables);
@@ -70,8 +68,6 @@ public class PoolLocationOptions {
   }
 
   /// The selected pool.
-  ///
-  /// @throws IOException if the default directory is unreadable or untrusted
   public PoolLocation pool() throws IOException {
     var paths = fileOptions.paths();
     return paths.isSpecified() ? new PoolLocation(paths) : new PoolLocation(directory(), paths);

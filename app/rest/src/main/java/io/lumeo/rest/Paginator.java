@@ -30,7 +30,6 @@ public final class Paginator {
   ///
   /// @param key a unique key per item
   /// @param order the order of the keys
-  /// @throws IOException if the limit is invalid
   public static <T> ApiResponse of(
       RequestContext call, List<T> items, Function<T, String> key, Comparator<String> order)
       throws IOException {
@@ -47,9 +46,6 @@ public final class Paginator {
   @FunctionalInterface
   public interface PageReader<T> {
     /// Reads up to `limit` items after a key, or from the start.
-    ///
-    /// @throws IOException if the key is invalid
-    /// @throws StorageException if the items cannot be read
     List<T> read(Optional<String> after, int limit) throws IOException;
   }
 
@@ -57,7 +53,6 @@ public final class Paginator {
   /// allowed.
   ///
   /// @throws IOException if the limit or key is invalid
-  /// @throws StorageException if the items cannot be read
   public static <T> ApiResponse read(
       RequestContext call, Function<T, String> key, PageReader<T> reader) throws IOException {
     int limit = Math.min(limit(call), MAX_PAGE_SIZE);
@@ -94,8 +89,6 @@ public final class Paginator {
   }
 
   /// The requested page size.
-  ///
-  /// @throws StorageException if it is invalid
   public static int limit(RequestContext call) throws StorageException {
     return call.count("limit", MAX_PAGE_SIZE).orElse(Integer.MAX_VALUE);
   }

@@ -9,8 +9,6 @@ import java.util.List;
 @FunctionalInterface
 public interface RequestAuditor {
   /// Records an event without an intent: a login, a logout, or an immediate rejection.
-  ///
-  /// @throws IOException if the audit log cannot be written
   void record(RequestAuditEvent event) throws IOException;
 
   /// Reserves audit capacity for a request before anything is stored.
@@ -39,8 +37,6 @@ public interface RequestAuditor {
   @FunctionalInterface
   interface OutcomeRecorder {
     /// Records one event per changed object.
-    ///
-    /// @throws IOException if the audit log cannot be written
     void record(List<RequestAuditEvent> events) throws IOException;
   }
 }

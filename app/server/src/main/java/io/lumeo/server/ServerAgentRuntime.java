@@ -84,8 +84,6 @@ public final class ServerAgentRuntime implements Closeable {
   @FunctionalInterface
   public interface Factory {
     /// Opens the components; empty if the server manages nothing.
-    ///
-    /// @throws IOException if the configuration or the state database cannot be opened
     Optional<ServerAgentRuntime> open(Optional<ServedPool> pool) throws IOException;
 
     /// A factory for a server that only serves its pool.

@@ -66,7 +66,6 @@ final class ServerEventPublisher implements MonitoringListener {
 
   /// @param pool the pool that this process has open
   /// @param isServed whether a host is that pool
-  /// @throws IOException if the pool's state cannot be read
   ServerEventPublisher(
       AgentMonitoring watch,
       AgentState state,

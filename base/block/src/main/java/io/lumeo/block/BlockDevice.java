@@ -49,8 +49,8 @@ public interface BlockDevice extends Closeable {
   /// Like [#read], but from the medium itself: a cache may still have data that the medium has
   /// lost.
   ///
-  /// @throws StorageException if the range is outside the device, or the device is unusable
-  /// @throws IOException of another type if the medium cannot be read there
+  /// @throws IOException a [StorageException] if the range is outside the device or the device is
+  ///   unusable, and another type if the medium cannot be read there
   default void readUncached(long offset, MemorySegment target) throws IOException {
     read(offset, target);
   }
@@ -146,8 +146,6 @@ public interface BlockDevice extends Closeable {
   }
 
   /// Measures the file system that stores this device; empty unless the device is a regular file.
-  ///
-  /// @throws IOException if the file cannot be examined
   default Optional<HostSpace> hostSpace() throws IOException {
     return Optional.empty();
   }

@@ -162,8 +162,6 @@ public final class FileDevice implements BlockDevice {
 
   /// Creates a sparse file without a name in the temporary directory, so that nothing stays if this
   /// process is killed.
-  ///
-  /// @throws IOException if the file cannot be created
   public static FileDevice createTemporary(long sizeBytes) throws IOException {
     var directory = Files.createTempDirectory("lumeo-scratch-");
     var file = directory.resolve("data");
@@ -234,8 +232,6 @@ public final class FileDevice implements BlockDevice {
   }
 
   /// Returns whether a process holds the [lock][#lockExclusively] of a file or device.
-  ///
-  /// @throws IOException if it cannot be opened
   public static boolean isLocked(Path path) throws IOException {
     var probe = new NativeFileHandle(path, LinuxSyscalls.O_RDONLY);
     try {
@@ -508,8 +504,6 @@ public final class FileDevice implements BlockDevice {
   /// Returns text that stays the same, in any process, as long as the kernel keeps the file's
   /// unflushed writes. It is empty if the file system gives no such evidence, and for a block
   /// device.
-  ///
-  /// @throws IOException if `/proc` or `/sys` is unreadable
   public Optional<String> pageCacheIdentity() throws IOException {
     return regular ? descriptor.pageCacheIdentity() : Optional.empty();
   }

@@ -161,7 +161,6 @@ public final class TrustedDirectory implements Closeable {
   /// Creates a subdirectory, unless the name already exists.
   ///
   /// @param permissions in `ls` notation, before the umask
-  /// @throws IOException if it cannot be created
   public void createDirectory(String name, String permissions) throws IOException {
     try {
       Files.createDirectory(path.resolve(name), mode(permissions));
@@ -342,8 +341,6 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// Lists the names of all entries, sorted, without checking them.
-  ///
-  /// @throws IOException if the directory cannot be read
   public List<String> list() throws IOException {
     try (var entries = call(".", directory::newDirectoryStream)) {
       var names = new ArrayList<String>();
@@ -355,8 +352,6 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// Syncs the directory. Until then, a power failure may undo a rename.
-  ///
-  /// @throws IOException if the sync fails
   public void flush() throws IOException {
     try (var channel = openChecked(".", StandardOpenOption.READ)) {
       run(".", _ -> channel.force(true));
@@ -367,7 +362,6 @@ public final class TrustedDirectory implements Closeable {
   /// new content.
   ///
   /// @param permissions in `ls` notation, before the umask
-  /// @throws IOException if the file cannot be written or renamed
   public void write(String name, byte[] content, String permissions) throws IOException {
     var scratch = name + ".new";
     try (var file = create(scratch, permissions);
@@ -433,7 +427,6 @@ public final class TrustedDirectory implements Closeable {
   /// Creates an empty file and opens it for writing. An existing file or link is deleted first.
   ///
   /// @param permissions in `ls` notation, before the umask
-  /// @throws IOException if the file cannot be created
   public FileChannel create(String name, String permissions) throws IOException {
     delete(name);
     var options = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
@@ -477,8 +470,6 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// Deletes a file or link if it exists.
-  ///
-  /// @throws IOException if it cannot be deleted
   public void delete(String name) throws IOException {
     try {
       run(name, directory::deleteFile);

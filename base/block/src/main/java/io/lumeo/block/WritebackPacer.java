@@ -27,7 +27,6 @@ public final class WritebackPacer {
   /// the next.
   ///
   /// @throws StorageException.OutOfSpace if the file system is full
-  /// @throws IOException if the file cannot be opened, or its writeback has failed
   public void onWritten(long bytes) throws IOException {
     dirtyBytes += bytes;
     if (dirtyBytes >= STEP_BYTES) {

@@ -28,7 +28,6 @@ public interface CommandRunner {
   /// as one batch, and the returned instance serves their results.
   ///
   /// @throws HostCommandException if the batch cannot be run
-  /// @throws InterruptedException if the thread is interrupted
   default CommandRunner prefetch(List<HostCommand> commands)
       throws HostCommandException, InterruptedException {
     return this;

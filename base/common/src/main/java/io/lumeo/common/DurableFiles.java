@@ -33,8 +33,6 @@ public final class DurableFiles {
   }
 
   /// Renames a file atomically, replacing `to`.
-  ///
-  /// @throws IOException if the rename or the directory sync fails
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     syncParentDirectory(to);
@@ -45,15 +43,11 @@ public final class DurableFiles {
 
   /// Syncs the directory of a file. Without this, a power failure may undo the file's creation or
   /// rename.
-  ///
-  /// @throws IOException if the directory cannot be opened or synced
   public static void syncParentDirectory(Path file) throws IOException {
     sync(file.toAbsolutePath().resolveSibling(""));
   }
 
   /// Syncs a file or a directory.
-  ///
-  /// @throws IOException if it cannot be opened or synced
   public static void sync(Path path) throws IOException {
     try (var channel = FileChannel.open(path, READ)) {
       channel.force(true);
@@ -61,8 +55,6 @@ public final class DurableFiles {
   }
 
   /// Deletes a directory and its content, if it exists. Links are not followed.
-  ///
-  /// @throws IOException if a file cannot be deleted
   public static void deleteRecursively(Path directory) throws IOException {
     if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
       try (var files = Files.walk(directory)) {

@@ -45,7 +45,6 @@ public record Cryptsetup(CommandRunner commands, String device, String name) {
   /// Writes a LUKS1 header of [LuksHeader#DEFAULT_BYTES], with algorithms that QEMU supports.
   ///
   /// @param derivation options for the key derivation
-  /// @throws IOException if `cryptsetup` fails
   public void formatLuks1(String keyFile, List<String> derivation) throws IOException {
     var options = new ArrayList<>(derivation);
     options.addAll(

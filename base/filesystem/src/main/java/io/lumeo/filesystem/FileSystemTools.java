@@ -104,7 +104,6 @@ public record FileSystemTools(ExternalToolRunner tools) {
   /// lose nothing. Other types check themselves when they are mounted.
   ///
   /// @return the errors that need a manual repair, if any
-  /// @throws IOException if the checker cannot run
   public Optional<String> repair(Path device, String type) throws IOException {
     if (!FileSystemCommands.isExt(type)) {
       return Optional.empty();
@@ -119,7 +118,6 @@ public record FileSystemTools(ExternalToolRunner tools) {
   /// Replays the journal on a writable device, by a mount that no other process sees.
   ///
   /// @param directory any existing directory
-  /// @throws IOException if it cannot be mounted
   public void replayJournal(Path device, String type, Path directory) throws IOException {
     var options = options(type, true, List.of("ro", "nosuid", "nodev", "noexec"));
     var result =
@@ -137,7 +135,6 @@ public record FileSystemTools(ExternalToolRunner tools) {
   ///
   /// @param writableDevice if false, the journal must have been [replayed][#replayJournal]
   /// @param options override those of [FileSystemCommands#mountOptions]
-  /// @throws IOException if it cannot be mounted
   public void mount(
       Path device, String type, boolean writableDevice, Path mountPoint, List<String> options)
       throws IOException {
@@ -162,7 +159,6 @@ public record FileSystemTools(ExternalToolRunner tools) {
   /// Makes a directory or a device node appear at `target`.
   ///
   /// @param options those of `source`: remounting the result read-only would clear its restrictions
-  /// @throws IOException if it cannot be mounted
   public void bind(Path source, Path target, boolean readOnly, List<String> options)
       throws IOException {
     var all = new ArrayList<>(List.of(readOnly ? "bind,ro" : "bind"));
@@ -212,8 +208,6 @@ public record FileSystemTools(ExternalToolRunner tools) {
   }
 
   /// The reason why this process cannot grow a mounted file system of this type, even as root.
-  ///
-  /// @throws IOException if `/proc` cannot be read
   public Optional<String> growthObstacle(String type) throws IOException {
     if (!type.matches("ext[34]|xfs")) {
       return Optional.of("Lumeo grows only ext4 and XFS, not " + type);
@@ -235,7 +229,6 @@ public record FileSystemTools(ExternalToolRunner tools) {
   /// Grows a mounted file system to the size of its device.
   ///
   /// @param scratch any directory that only root can change
-  /// @throws IOException if it cannot grow
   public void grow(Path device, MountEntry mount, Path scratch) throws IOException {
     var command = FileSystemCommands.grow(mount.type(), device.toString(), scratch.toString());
     if (command.isEmpty()) {
@@ -255,8 +248,6 @@ public record FileSystemTools(ExternalToolRunner tools) {
   }
 
   /// The bytes of a device beyond the end of its unmounted ext or XFS file system; otherwise 0.
-  ///
-  /// @throws IOException if it cannot be read
   public long unusedDeviceBytes(Path device) throws IOException {
     try (var in = new FileInputStream(device.toFile())) {
       var start = new byte[FileSystemSuperblock.BYTES];

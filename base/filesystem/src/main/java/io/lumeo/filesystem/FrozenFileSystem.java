@@ -72,8 +72,6 @@ public final class FrozenFileSystem {
   }
 
   /// Thaws a file system whose freezing process was killed. The parameters are those of [#freeze].
-  ///
-  /// @throws IOException if the shell cannot run
   public static void thawIfAbandoned(Path mountPoint, String device, Path lock) throws IOException {
     if (isMarked(lock)) {
       // It fails if the freeze is still held.

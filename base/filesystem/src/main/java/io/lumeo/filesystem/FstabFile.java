@@ -55,8 +55,6 @@ public record FstabFile(Path file, String type) {
   private static final Pattern ESCAPED = Pattern.compile("[\\s\\\\#]");
 
   /// The entries of this type.
-  ///
-  /// @throws IOException if the file cannot be read
   public List<Entry> entries() throws IOException {
     return all().filter(entry -> entry.type().equals(type)).toList();
   }

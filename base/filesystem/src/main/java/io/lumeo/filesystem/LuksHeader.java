@@ -64,8 +64,6 @@ public record LuksHeader(int sizeBytes, @Nullable UUID uuid) {
   }
 
   /// Reads the header of a device; empty if it has none, or no data after it.
-  ///
-  /// @throws IOException if the device cannot be read
   public static Optional<LuksHeader> read(BlockDevice device) throws IOException {
     if (device.sizeBytes() < BlockDevice.SECTOR_BYTES) {
       return Optional.empty();

@@ -43,15 +43,11 @@ public record LuksKeyRegistry(Path root) {
   }
 
   /// The recorded key files that still exist. Earlier ones open older snapshots.
-  ///
-  /// @throws IOException if the registry cannot be read
   public List<Path> find(LuksHeader header) throws IOException {
     return findAll(header).stream().filter(key -> key.toFile().length() > 0).toList();
   }
 
   /// As [#find], including the files that no longer exist.
-  ///
-  /// @throws IOException if the registry is unreadable
   public List<Path> findAll(LuksHeader header) throws IOException {
     var keys = new ArrayList<Path>();
     if (Files.isDirectory(directory(header))) {

@@ -72,8 +72,6 @@ public final class MountTable {
   }
 
   /// Reads the mounts of this process, without accessing any of them.
-  ///
-  /// @throws IOException if `/proc` cannot be read
   public static MountTable read() throws IOException {
     return read(PROC.resolve("self"));
   }
@@ -86,7 +84,6 @@ public final class MountTable {
   /// containers.
   ///
   /// @return each table by its root directory, `/proc/PID/root`
-  /// @throws IOException if `/proc` cannot be read
   public static Map<Path, MountTable> readOtherNamespaces() throws IOException {
     var tables = new LinkedHashMap<Path, MountTable>();
     var seen = new HashSet<>(Set.of(Files.readSymbolicLink(PROC.resolve("self/ns/mnt"))));

@@ -10,8 +10,6 @@ import java.util.List;
 /// The active swap files and devices of this host. None of them is accessed.
 public record SwapAreas(List<String> paths, MountTable mounts) {
   /// Reads `/proc/swaps`, which a kernel without swap lacks.
-  ///
-  /// @throws IOException if `/proc` cannot be read
   public static SwapAreas read() throws IOException {
     var file = Path.of("/proc/swaps");
     var text =

@@ -16,8 +16,6 @@ import java.util.Optional;
 public record SysfsBlockDevice(Path directory) {
 
   /// Finds a device by its node, or by the kernel's name if `/dev` lacks the node.
-  ///
-  /// @throws IOException if the node cannot be read
   public static SysfsBlockDevice of(Path device) throws IOException {
     return new SysfsBlockDevice(
         Files.exists(device)
@@ -40,8 +38,6 @@ public record SysfsBlockDevice(Path directory) {
   }
 
   /// A number that no other disk gets until the next boot; empty before Linux 5.15.
-  ///
-  /// @throws IOException if it cannot be read
   public Optional<Long> sequence() throws IOException {
     return Files.exists(directory.resolve("diskseq"))
         ? Optional.of(Long.valueOf(attribute("diskseq")))

@@ -58,7 +58,6 @@ public final class RootHelperServer implements AutoCloseable {
   ///   stale one is replaced
   /// @param commands runs the accepted commands
   /// @param users the names of the authorized users
-  /// @throws IOException if the socket cannot be created
   public static RootHelperServer start(Path socket, CommandRunner commands, Set<String> users)
       throws IOException {
     Files.deleteIfExists(socket);

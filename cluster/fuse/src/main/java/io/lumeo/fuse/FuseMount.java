@@ -83,8 +83,6 @@ public final class FuseMount implements Closeable {
   }
 
   /// Serves kernel requests until the directory is unmounted or [#stop] is called.
-  ///
-  /// @throws IOException if the FUSE device cannot be read
   public void serve() throws IOException {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(REQUEST_BYTES);

@@ -48,8 +48,6 @@ public final class BucketManager {
 
   /// Returns all buckets with their creation times; the epoch for a directory never modified
   /// through S3.
-  ///
-  /// @throws IOException if the request to the masters fails
   public SortedMap<String, Instant> all() throws IOException {
     var buckets = new TreeMap<String, Instant>();
     for (var query = FileListingQuery.of(Scope.CURRENT, "", "/"); query != null; ) {
@@ -241,8 +239,6 @@ public final class BucketManager {
   }
 
   /// Whether replaced and deleted objects are kept as versions.
-  ///
-  /// @throws IOException if the request to the masters fails
   public boolean keepsVersions(String bucket) throws IOException {
     return files.rule(bucket + "/").keepVersions().isPositive();
   }

@@ -82,7 +82,6 @@ public final class CephDriver implements StorageDriver {
   /// Opens a cluster through the given host, ignoring the `client` and `privileges` options.
   ///
   /// @param inspector inspects volumes on that host
-  /// @throws StorageException if an option is invalid
   public static StorageSystem openOnHost(
       CommandRunner host,
       String name,

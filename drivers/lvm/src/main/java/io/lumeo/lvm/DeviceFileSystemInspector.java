@@ -32,8 +32,6 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
   }
 
   /// Whether a device has a LUKS header.
-  ///
-  /// @throws StorageException if it cannot be probed
   public static boolean isEncrypted(HostCommandRunner host, String device) throws StorageException {
     return BlkidResult.probe(host, device).type().equals(FileSystemInfo.ENCRYPTED);
   }
@@ -106,8 +104,6 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
   }
 
   /// Cleans up after an interrupted inspection.
-  ///
-  /// @throws StorageException if a command cannot run or the dm-crypt mapping cannot be closed
   public void removeLeftover() throws StorageException {
     new PrivateMount(host, directory).close();
     if (host.run(HostCommand.of("test", "-b", CryptMapping.path(mappingName()))).succeeded()) {

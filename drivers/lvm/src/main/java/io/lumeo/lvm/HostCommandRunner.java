@@ -22,8 +22,6 @@ public record HostCommandRunner(CommandRunner commands) {
   }
 
   /// Returns a runner with these commands prefetched; see [CommandRunner#prefetch].
-  ///
-  /// @throws StorageException if the batch cannot be run
   public HostCommandRunner prefetch(List<HostCommand> batch) throws StorageException {
     return call("inventory scan", () -> new HostCommandRunner(commands.prefetch(batch)));
   }

@@ -25,7 +25,6 @@ public record LvmDeviceFilters(
   ///
   /// @return empty if LVM cannot read its configuration
   /// @throws HostCommandException if `lvm` cannot be run
-  /// @throws InterruptedException if the thread is interrupted
   public static Optional<LvmDeviceFilters> read(CommandRunner host)
       throws HostCommandException, InterruptedException {
     var result = host.run(LvmSettingsReader.config("devices"));

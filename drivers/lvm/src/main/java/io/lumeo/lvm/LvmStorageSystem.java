@@ -219,8 +219,6 @@ public final class LvmStorageSystem implements StorageSystem {
 
   /// Maps device numbers to volumes and pools like [VolumeDeviceReader#read], with the uuids that
   /// the last inventory gave to rolled-back volumes.
-  ///
-  /// @throws StorageException if the device mapper cannot be queried
   public Map<String, String> volumeDevices(CommandRunner through) throws StorageException {
     var state = lastState;
     var reassigned = state == null ? Map.<String, String>of() : state.report().reassignedUuids();

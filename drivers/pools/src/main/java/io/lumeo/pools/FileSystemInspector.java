@@ -21,7 +21,6 @@ public interface FileSystemInspector {
   /// @param inspection the inspection name, which identifies leftovers if the process is killed
   /// @param device the volume; only read, and closed by the caller
   /// @throws StorageException if the inspection is unsupported or fails
-  /// @throws IOException if the device cannot be accessed
   SnapshotInspectionReport inspect(
       String inspection,
       BlockDevice device,
@@ -30,7 +29,5 @@ public interface FileSystemInspector {
       throws IOException;
 
   /// Removes what an interrupted inspection has left on the host.
-  ///
-  /// @throws StorageException if the cleanup fails
   default void removeLeftover(String inspection) throws StorageException {}
 }

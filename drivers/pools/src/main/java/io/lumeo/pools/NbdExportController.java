@@ -14,13 +14,9 @@ public interface NbdExportController {
   NbdExportController NONE = List::of;
 
   /// Returns the exports and their clients.
-  ///
-  /// @throws IOException if they cannot be listed
   List<NbdExportView> exports() throws IOException;
 
   /// Returns a volume's export. Unlike [#exports], a server includes snapshots without clients.
-  ///
-  /// @throws IOException if the exports cannot be listed
   default Optional<NbdExportView> export(ThinVolume volume) throws IOException {
     return exports().stream().filter(export -> export.name().equals(volume.name())).findFirst();
   }
@@ -46,8 +42,6 @@ public interface NbdExportController {
   @FunctionalInterface
   interface ExclusiveOperation<T> {
     /// Runs the operation.
-    ///
-    /// @throws IOException if it fails
     T run() throws IOException;
   }
 }

@@ -87,8 +87,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
-  ///
-  /// @throws IOException if the pool cannot be read
   public static NbdExportNameResolver exportNames(ThinVolumeManager volumes) throws IOException {
     var index = new PoolState.VolumeIndex(volumes.list(), volumes::uuid, Map.of());
     return new PoolState(
@@ -101,8 +99,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// Returns the NBD exports; empty if no server is running.
-  ///
-  /// @throws IOException if they cannot be listed
   public List<NbdExportView> exports() throws IOException {
     return exportController.exports();
   }
@@ -136,8 +132,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// The pool's details. Unlike [#summary] this passes over all volumes.
-  ///
-  /// @throws IOException if the pool cannot be read
   public ThinPoolView pool() throws IOException {
     var summary = summary();
     var capacity = volumes.capacity();
@@ -270,8 +264,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// Commits and returns the dm-thin status line, as the kernel does.
-  ///
-  /// @throws IOException if the commit fails
   public PoolStatusLineView status() throws IOException {
     long sectors = volumes.status().dataTotalBytes() / UnitFormat.SECTOR_BYTES;
     return new PoolStatusLineView("0 %d thin-pool %s".formatted(sectors, volumes.statusLine()));
@@ -411,8 +403,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// Unmaps whole blocks of zeroes. Returns the bytes unmapped.
-  ///
-  /// @throws IOException if the volume cannot be read or modified
   public long trim(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
     return volumes.trimZeroes(volume.id(), progress);
   }

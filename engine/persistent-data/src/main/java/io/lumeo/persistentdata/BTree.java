@@ -43,8 +43,6 @@ public final class BTree {
   // Lookup
 
   /// Returns the 8-byte value of `key`, or `absent`.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public long lookup(long root, long key, long absent) throws IOException {
     var leaf = leaf(root, key);
     int index = BTreeNode.find(leaf, key);
@@ -72,8 +70,6 @@ public final class BTree {
   }
 
   /// Copies the value of `key` to the start of `value`. Returns whether the key exists.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean get(long root, long key, MemorySegment value) throws IOException {
     var leaf = leaf(root, key);
     int index = BTreeNode.find(leaf, key);
@@ -102,8 +98,6 @@ public final class BTree {
   /// Returns whether any node on the path from the root to the leaf of `key` is shared, or was
   /// shared in the last durable commit. If so, another tree may see the same entry, now or after a
   /// crash.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean isPathShared(long root, long key) throws IOException {
     long block = root;
     for (int depth = 0; depth < BTreeShadowPath.MAX_DEPTH; depth++) {
@@ -120,8 +114,6 @@ public final class BTree {
   }
 
   /// Returns the highest key, if the tree is not empty.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public OptionalLong highestKey(long root) throws IOException {
     var leaf = leaf(root, Long.MAX_VALUE);
     int count = BTreeNode.entryCount(leaf);
@@ -144,8 +136,6 @@ public final class BTree {
   /// Returns the next range of at most `maxKeys` keys, at or after `begin`, that lies in unshared
   /// leaves. The range is empty if no such leaves remain. Shared nodes are not read. Removing these
   /// ranges one by one incrementally frees the blocks that a deletion would free in one step.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public KeyRange exclusiveKeys(long root, long begin, long maxKeys) throws IOException {
     return new ExclusiveLeafFinder(transaction, begin, maxKeys).find(root);
   }
@@ -154,8 +144,6 @@ public final class BTree {
 
   /// Visits the entries with keys in `[begin, end)` in ascending order. The tree must have 8-byte
   /// values.
-  ///
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEach(long root, long begin, long end, LongEntryVisitor visitor)
       throws IOException {
     forEach(
@@ -166,8 +154,6 @@ public final class BTree {
   }
 
   /// Visits the entries with keys in `[begin, end)` in ascending order.
-  ///
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEach(long root, long begin, long end, BTreeEntryVisitor visitor)
       throws IOException {
     new BTreeWalker(transaction, valueBytes, begin, end).forEachEntry(root, visitor);
@@ -177,7 +163,6 @@ public final class BTree {
   /// differ. Subtrees that both share are not read. The trees must not be modified concurrently.
   ///
   /// @param absent the value reported for a missing entry; must differ from all real values
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDifference(
       long olderRoot, long newerRoot, long begin, long end, long absent, BTreeDiffVisitor visitor)
       throws IOException {
@@ -185,15 +170,11 @@ public final class BTree {
   }
 
   /// Visits all nodes of the tree, and reports damaged nodes to `visitor`.
-  ///
-  /// @throws IOException if the visitor fails
   public void walk(long root, BTreeNodeVisitor visitor) throws IOException {
     walk(root, 0, Long.MAX_VALUE, visitor);
   }
 
   /// Visits the nodes that can hold keys in `[begin, end)`, and reports damaged nodes to `visitor`.
-  ///
-  /// @throws IOException if the visitor fails
   public void walk(long root, long begin, long end, BTreeNodeVisitor visitor) throws IOException {
     new BTreeWalker(transaction, valueBytes, begin, end).forEachNode(root, visitor);
   }

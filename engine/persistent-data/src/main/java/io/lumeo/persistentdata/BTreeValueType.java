@@ -24,8 +24,6 @@ public interface BTreeValueType {
 
   /// Marks consecutive values as shared in the last durable commit, through a path that this
   /// transaction removed. Needed only if their targets are modified in place.
-  ///
-  /// @throws IOException if the targets cannot be marked
   default void markWereShared(MemorySegment values, long offset, int count) throws IOException {}
 
   /// Returns a type for values of `sizeBytes` that need no reference counting.

@@ -142,8 +142,6 @@ public final class DiskSpaceMap {
 
   /// Reads every bitmap and corrects the free-entry hints in the index. The next [#commit] writes
   /// them.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public void rebuildHints() throws IOException {
     for (int bitmap = 0; bitmap < zeroes.length; bitmap++) {
       recount(bitmap);
@@ -411,8 +409,6 @@ public final class DiskSpaceMap {
   /// Reserves a free block so that it can be filled before it is referenced. Its count stays zero,
   /// also on disk, but the allocator skips it until it is [claimed][#claim] or the reservation is
   /// [canceled][#cancelReservation]. Returns -1 if no block is available.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public long reserve() throws IOException {
     if (allocatableCount() <= 0) {
       return -1;

@@ -74,8 +74,6 @@ public final class FreedBlockSet {
   }
 
   /// Visits the blocks in maximal contiguous runs.
-  ///
-  /// @throws IOException if the visitor fails
   public void forEachRun(BlockRangeVisitor visitor) throws IOException {
     long begin = -1;
     long end = -1;

@@ -81,7 +81,6 @@ public final class SpaceMapChecker {
   /// `seen`.
   ///
   /// @param scanComplete false if there may be more references than were seen
-  /// @throws IOException if a metadata block is unreadable or damaged
   public void compare(ReferenceCounts seen, boolean scanComplete) throws IOException {
     for (int bitmap = 0; bitmap < bitmaps.length; bitmap++) {
       if (bitmaps[bitmap] != 0) {

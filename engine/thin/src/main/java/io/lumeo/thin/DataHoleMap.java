@@ -12,8 +12,6 @@ public final class DataHoleMap {
   private final BitSet written = new BitSet();
 
   /// Builds the map from the device's extents, without reading data.
-  ///
-  /// @throws IOException if the extents cannot be queried
   public DataHoleMap(BlockDevice data, long blockBytes) throws IOException {
     if (data.sizeBytes() > 0 && data.sizeBytes() / blockBytes < Integer.MAX_VALUE) {
       data.extents(

@@ -18,15 +18,11 @@ public record MappingLogReplayer(
     MappingLogStore store, BlockDevice metadata, BlockDevice data, PoolOptions options) {
 
   /// Whether the log was left by a pool that was not closed cleanly.
-  ///
-  /// @throws IOException if it is unreadable
   public static boolean isPending(BlockDevice log) throws IOException {
     return MappingLogHeader.isInUse(log);
   }
 
   /// Leaves a log unused, once it is replayed or its clients are detached.
-  ///
-  /// @throws IOException if it cannot be written
   public static void dismiss(BlockDevice log) throws IOException {
     MappingLogHeader.markUnused(log);
   }

@@ -16,13 +16,9 @@ public interface MappingLogStore {
 
   /// A value that is the same as long as the operating system keeps all unflushed writes to the
   /// log, the metadata and the data; empty if that is unknown.
-  ///
-  /// @throws IOException if the files cannot be examined
   Optional<UUID> cacheId() throws IOException;
 
   /// A value that changes when any program writes to the metadata.
-  ///
-  /// @throws IOException if the file cannot be examined
   long metadataVersion() throws IOException;
 
   /// Makes the writes of a killed process to all three files durable.

@@ -33,7 +33,6 @@ public record PoolShutdownRecord(long mappingRoot, long detailsRoot, Map<Long, I
   /// Creates the record for a commit.
   ///
   /// @param freeBlocks the lowest [#FREE_BLOCKS] blocks that the commit leaves free
-  /// @throws IOException if the device cannot be read
   public static PoolShutdownRecord of(
       BlockDevice device, long mappingRoot, long detailsRoot, Collection<Long> freeBlocks)
       throws IOException {

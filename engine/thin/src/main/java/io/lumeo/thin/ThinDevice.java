@@ -201,8 +201,6 @@ public final class ThinDevice implements BlockDevice {
   @FunctionalInterface
   public interface RangeAction {
     /// Acts on `[from, to)`.
-    ///
-    /// @throws IOException if it fails
     void apply(long from, long to) throws IOException;
   }
 
@@ -611,8 +609,6 @@ public final class ThinDevice implements BlockDevice {
   }
 
   /// Writes the content of one block if that is unmapped, even through a read-only handle.
-  ///
-  /// @throws IOException if the pool cannot be written
   public void fillHole(long offset, MemorySegment good) throws IOException {
     pool.requireWritable();
     try {
@@ -648,8 +644,6 @@ public final class ThinDevice implements BlockDevice {
   }
 
   /// Visits the mapped blocks that overlap the bytes `[begin, end)`, in ascending order.
-  ///
-  /// @throws IOException if a node is unreadable or damaged
   public void mappings(long begin, long end, MappedBlockVisitor visitor) throws IOException {
     requireMetadata()
         .forEachMapping(
@@ -698,7 +692,6 @@ public final class ThinDevice implements BlockDevice {
   /// [io.lumeo.thin.volume.ThinVolumeManager#changes]. Neither device may be written concurrently.
   ///
   /// @throws StorageException.OutOfRange if `begin` is outside the device
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void changes(@Nullable ThinDevice since, long begin, ExtentVisitor visitor)
       throws IOException {
     checkReadable(begin, 0);
@@ -707,8 +700,6 @@ public final class ThinDevice implements BlockDevice {
 
   /// Visits the ranges that this device still maps as it did when it was created; see
   /// [io.lumeo.thin.volume.ThinVolumeManager#inherited].
-  ///
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void inherited(ExtentVisitor visitor) throws IOException {
     requireOpen();
     new SnapshotDeltaScanner(pool, state, 0, visitor).scanInherited();

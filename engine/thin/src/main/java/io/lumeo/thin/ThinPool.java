@@ -371,8 +371,6 @@ public final class ThinPool implements Closeable {
   @FunctionalInterface
   public interface RepeatableWrite {
     /// Makes one attempt, and returns a result for the caller.
-    ///
-    /// @throws IOException if it fails
     boolean run() throws IOException;
   }
 
@@ -1024,8 +1022,6 @@ public final class ThinPool implements Closeable {
   }
 
   /// Commits, as the kernel does, and returns the kernel's status line.
-  ///
-  /// @throws IOException if the commit fails
   public String statusLine() throws IOException {
     if (!disk.isFull()
         && (state.mode() == PoolMode.WRITE || state.mode() == PoolMode.OUT_OF_DATA_SPACE)) {
@@ -1454,8 +1450,6 @@ public final class ThinPool implements Closeable {
   }
 
   /// Returns the shutdown record of a cleanly closed pool.
-  ///
-  /// @throws IOException if the metadata device cannot be read
   public PoolShutdownRecord shutdownRecord() throws IOException {
     return metadata().shutdownRecord(state.metadataDevice);
   }

@@ -48,8 +48,6 @@ public sealed interface ThinPoolMessage {
   }
 
   /// Executes the message. Durable after the next commit.
-  ///
-  /// @throws IOException if the pool rejects the operation or an I/O error occurs
   default void applyTo(ThinPool pool) throws IOException {
     switch (this) {
       case CreateThin(var id) -> pool.createThin(id);

@@ -45,7 +45,6 @@ public final class GrpcServer implements AutoCloseable {
   /// Starts listening.
   ///
   /// @param socket must not exist
-  /// @throws IOException if the socket cannot be created
   public static GrpcServer start(Path socket, List<GrpcService> services) throws IOException {
     var started = new GrpcServer(socket, services);
     try {

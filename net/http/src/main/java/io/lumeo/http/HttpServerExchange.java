@@ -99,16 +99,12 @@ public final class HttpServerExchange implements AutoCloseable {
   /// A read or a write.
   public interface Transfer {
     /// Performs the transfer.
-    ///
-    /// @throws IOException if it fails
     void run() throws IOException;
   }
 
   /// A transfer that reports its size.
   public interface CountedTransfer {
     /// Performs the transfer and returns its byte count, or -1 at the end of a body.
-    ///
-    /// @throws IOException if it fails
     int run() throws IOException;
   }
 

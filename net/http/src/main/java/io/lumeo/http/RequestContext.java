@@ -54,8 +54,6 @@ public record RequestContext(
     byte[] bytes() throws IOException;
 
     /// Opens a body of any type and length. Reading fails if it is truncated or stalls.
-    ///
-    /// @throws IOException if the body cannot be read
     default InputStream stream() throws IOException {
       return new ByteArrayInputStream(bytes());
     }

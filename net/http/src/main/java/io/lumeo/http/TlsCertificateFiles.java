@@ -60,8 +60,6 @@ public record TlsCertificateFiles(Path chain, Path key) {
   }
 
   /// Returns a client's context that trusts only the authorities in a PEM file.
-  ///
-  /// @throws IOException if the file is unreadable or invalid
   public static SSLContext trusting(Path authorities) throws IOException {
     try (var in = Files.newInputStream(authorities)) {
       var known = KeyStore.getInstance(KeyStore.getDefaultType());

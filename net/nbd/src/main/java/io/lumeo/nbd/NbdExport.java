@@ -39,8 +39,6 @@ public interface NbdExport extends Closeable {
 
   /// Returns a metadata context other than `base:allocation` and `lumeo:space`, such as
   /// `lumeo:since:monday`; null if the name is unknown.
-  ///
-  /// @throws IOException if the context cannot be opened
   default @Nullable NbdMetadataContext context(String name) throws IOException {
     return null;
   }

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 /// Lists and opens the exports of an NBD server. Implementations must be thread-safe.
 public interface NbdExportProvider {
   /// Lists the exports. Names and descriptions are limited to 4096 bytes.
-  ///
-  /// @throws IOException if the exports cannot be listed
   List<NbdExportInfo> list() throws IOException;
 
   /// Opens an export for one connection, which later closes it. The empty name selects the default
@@ -33,16 +31,12 @@ public interface NbdExportProvider {
   }
 
   /// Lists the current grants of all exports.
-  ///
-  /// @throws IOException if they cannot be listed
   default List<NbdGrant> grants() throws IOException {
     return List.of();
   }
 
   /// Lists at least the current grants of the exports that clients have open with `held`. Called
   /// every second.
-  ///
-  /// @throws IOException if they cannot be listed
   default List<NbdGrant> grantsOfOpenExports(List<NbdGrant> held) throws IOException {
     return grants();
   }
@@ -51,7 +45,6 @@ public interface NbdExportProvider {
   /// have no metadata context that reveals another export.
   ///
   /// @param reconnects as for [#openReconnecting]
-  /// @throws IOException if the export cannot be opened
   default NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
     throw new StorageException.Denied("this server has no grants");
   }

@@ -19,13 +19,9 @@ public interface NbdHolderStore {
   String gateway();
 
   /// The records that have entries.
-  ///
-  /// @throws IOException if the store is unreachable
   Map<String, VolumeHolders> list() throws IOException;
 
   /// The current record; an empty one if the volume is gone.
-  ///
-  /// @throws IOException if the store is unreachable
   VolumeHolders read(String uuid) throws IOException;
 
   /// Replaces a record, or returns false if it is no longer `expected`.

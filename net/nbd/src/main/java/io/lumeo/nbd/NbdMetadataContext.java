@@ -9,8 +9,6 @@ public interface NbdMetadataContext {
 
   /// Visits the flags of a range in ascending order without gaps, until the range ends or the
   /// visitor stops. Adjacent extents may have equal flags.
-  ///
-  /// @throws IOException if the status cannot be determined or the visitor fails
   void query(long offset, long lengthBytes, Visitor visitor) throws IOException;
 
   /// A visitor for extents and their flags.

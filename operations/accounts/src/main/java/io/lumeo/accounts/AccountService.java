@@ -221,8 +221,6 @@ public final class AccountService {
   @FunctionalInterface
   public interface IdentityLookup {
     /// Fetches the identity.
-    ///
-    /// @throws IOException if the provider is unavailable or rejects the login
     ExternalIdentity fetch() throws IOException;
   }
 
@@ -231,7 +229,6 @@ public final class AccountService {
   ///
   /// @param lookup not called if the address is rate-limited
   /// @param address where the attempt comes from
-  /// @throws IOException if the provider rejects the login
   public LoginResult logIn(IdentityLookup lookup, String address) throws IOException {
     var wait = rateLimit.beginAttempt(address, now());
     if (wait.isPositive()) {

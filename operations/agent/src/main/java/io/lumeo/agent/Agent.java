@@ -176,7 +176,6 @@ public final class Agent implements AutoCloseable {
   /// @param file the main configuration file
   /// @throws AgentStartupException if the configuration is invalid; lists all errors
   /// @throws io.lumeo.state.StateDatabaseException if another agent runs on the same state
-  /// @throws IOException if a file cannot be read or written
   public static Agent open(Path file, Dependencies dependencies) throws IOException {
     var directory = new ConfigurationDirectory(file);
     var reader = new ConfigurationReader();
@@ -262,7 +261,6 @@ public final class Agent implements AutoCloseable {
   /// left.
   ///
   /// @throws IOException if the start or stop cannot be recorded
-  /// @throws InterruptedException if the thread is interrupted
   public void run() throws IOException, InterruptedException {
     try (var supervisor = new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT)) {
       run(supervisor, () -> {});
@@ -274,7 +272,6 @@ public final class Agent implements AutoCloseable {
   ///
   /// @param onStart called when the loops have started
   /// @throws IOException if the start or stop cannot be recorded
-  /// @throws InterruptedException if the thread is interrupted
   public void run(ComponentSupervisor supervisor, Runnable onStart)
       throws IOException, InterruptedException {
     recordEvent(

@@ -14,8 +14,6 @@ public record BlockDeviceMapping(HostCommand command, Reader reader) {
   @FunctionalInterface
   public interface Reader {
     /// Maps the number of each device, such as `253:7`, to the uuid of its volume or pool.
-    ///
-    /// @throws StorageException if the devices cannot be listed
     Map<String, String> read(CommandRunner commands) throws StorageException;
   }
 }

@@ -41,7 +41,6 @@ public final class EmbeddedAgent implements AutoCloseable {
   ///
   /// @param isReloadSignal whether a SIGHUP requests a reload; the process handles the others
   /// @throws AgentStartupException if the configuration is invalid; lists all errors
-  /// @throws IOException if the agent's files cannot be opened
   public static EmbeddedAgent open(Opener opener, BooleanSupplier isReloadSignal)
       throws IOException {
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
@@ -75,7 +74,6 @@ public final class EmbeddedAgent implements AutoCloseable {
   /// Waits until the started agent runs.
   ///
   /// @throws IOException if it has failed, then or since
-  /// @throws InterruptedException if the thread is interrupted
   public void requireRunning() throws IOException, InterruptedException {
     started.await();
     if (problem != null) {
@@ -98,9 +96,6 @@ public final class EmbeddedAgent implements AutoCloseable {
   }
 
   /// Waits until the started agent has been stopped or has failed.
-  ///
-  /// @throws IOException if it has failed
-  /// @throws InterruptedException if the thread is interrupted
   public void awaitTermination() throws IOException, InterruptedException {
     terminated.await();
     requireRunning();

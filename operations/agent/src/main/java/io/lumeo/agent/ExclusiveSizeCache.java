@@ -168,8 +168,6 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
   }
 
   /// Replaces the stored counts of a pool.
-  ///
-  /// @throws IOException if the file cannot be written
   public void write(Path state, String pool) throws IOException {
     var next = Files.createTempFile(Files.createDirectories(state), "space-", ".new");
     try {

@@ -175,7 +175,6 @@ final class HostWorker {
   /// Polls the host, notifies the listeners, and extends what needs it.
   ///
   /// @return when to poll again
-  /// @throws IOException if something cannot be recorded
   Instant monitor() throws IOException, InterruptedException {
     var polled = poll();
     if (polled.isEmpty()) {

@@ -63,8 +63,6 @@ public record InstallationId(String id) {
   }
 
   /// Reads the id from a state; empty if neither an agent nor a migration has run on it.
-  ///
-  /// @throws IOException if the state directory is inaccessible
   public static Optional<InstallationId> in(StateDatabase database, Path directory)
       throws IOException {
     var row = storedRow(database);

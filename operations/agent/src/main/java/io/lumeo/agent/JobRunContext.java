@@ -77,16 +77,12 @@ public record JobRunContext(
   }
 
   /// Changes the host; see [io.lumeo.agent.change.ChangeService#attempt].
-  ///
-  /// @throws IOException if the audit log cannot be written
   public JobActionResult attempt(AuditIntent intent, Change change, String reason)
       throws IOException {
     return state.changes().attempt(system(), intent, change, reason, ProgressMonitor.none());
   }
 
   /// Records that a rule rejected an action.
-  ///
-  /// @throws IOException if the audit log cannot be written
   public JobActionResult refuse(AuditIntent intent, String reason) throws IOException {
     return state.changes().refuse(intent, reason);
   }

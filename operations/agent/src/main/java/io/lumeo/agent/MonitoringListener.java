@@ -27,8 +27,6 @@ public interface MonitoringListener extends PollListener, ForecastSource, AutoCl
   @FunctionalInterface
   interface Factory {
     /// Creates the monitoring.
-    ///
-    /// @throws IOException if its state cannot be read
     MonitoringListener create(AgentState state) throws IOException;
   }
 }

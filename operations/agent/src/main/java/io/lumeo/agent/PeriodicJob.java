@@ -14,6 +14,5 @@ public interface PeriodicJob {
   ///
   /// @return when to be called again at the latest; being called before does nothing twice
   /// @throws IOException if what it needs cannot be read or written; it is called again later
-  /// @throws InterruptedException if the thread is interrupted
   Instant perform(Instant now) throws IOException, InterruptedException;
 }

@@ -240,7 +240,6 @@ public final class StateBackupArchive {
   ///
   /// @param secrets reads the password of a database
   /// @throws io.lumeo.state.StateDatabaseException if an agent or a server runs on the state
-  /// @throws IOException if a file cannot be read or written
   public static Summary restore(
       VerifiedArchive checked, Path main, SecretReader secrets, Instant now) throws IOException {
     var configuration = checked.configuration();

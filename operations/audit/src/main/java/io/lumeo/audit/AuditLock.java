@@ -40,7 +40,6 @@ final class AuditLock implements AutoCloseable {
   /// Waits for the lock.
   ///
   /// @param logFile the current log file
-  /// @throws IOException if the wait times out or the lock file cannot be opened
   static AuditLock acquire(Path logFile) throws IOException {
     var file = logFile.toAbsolutePath().resolveSibling(logFile.getFileName() + ".lock");
     var queue = LOCAL_LOCKS.computeIfAbsent(file, _ -> new ReentrantLock(true));

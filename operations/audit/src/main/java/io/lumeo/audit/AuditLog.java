@@ -87,7 +87,6 @@ public final class AuditLog implements AutoCloseable {
   /// @param state the state file, open for writing
   /// @param random makes ids unique
   /// @param redaction takes secrets out of every text
-  /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
       AuditLogLocation location,
       StateDatabase state,
@@ -102,7 +101,6 @@ public final class AuditLog implements AutoCloseable {
   /// Opens the log when the state database may be on another disk.
   ///
   /// @param reserve the space reserved on both disks
-  /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
       AuditLogLocation location,
       AuditSpaceReserve reserve,
@@ -351,15 +349,11 @@ public final class AuditLog implements AutoCloseable {
 
   /// The matching records of any age; those no longer indexed are searched in the files, which is
   /// slower.
-  ///
-  /// @throws IOException if the files cannot be read
   public List<AuditRecord> search(AuditQuery query) throws IOException {
     return search(location, state, query);
   }
 
   /// Searches the log without opening it for writing.
-  ///
-  /// @throws IOException if the files cannot be read
   public static List<AuditRecord> search(
       AuditLogLocation location, StateDatabase state, AuditQuery query) throws IOException {
     var index = AuditIndex.view(state);
@@ -379,8 +373,6 @@ public final class AuditLog implements AutoCloseable {
   }
 
   /// Verifies the whole log without blocking writers; what is added meanwhile is valid.
-  ///
-  /// @throws IOException if the files cannot be read
   public AuditChainStatus verify() throws IOException {
     var status = verify(location, Optional.of(state));
     isKnownBroken = status instanceof AuditChainStatus.Broken;
@@ -395,7 +387,6 @@ public final class AuditLog implements AutoCloseable {
   /// Verifies a log without opening it for writing.
   ///
   /// @param state the state database; without it only the chain and the anchor are checked
-  /// @throws IOException if the files cannot be read
   public static AuditChainStatus verify(AuditLogLocation location, Optional<StateDatabase> state)
       throws IOException {
     return AuditLogVerifier.verify(location, state);

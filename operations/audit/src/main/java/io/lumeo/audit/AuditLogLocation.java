@@ -15,8 +15,6 @@ import java.util.Optional;
 public record AuditLogLocation(Path file, Optional<Path> anchor, long rotateAtBytes) {
 
   /// The log's existing files, oldest first.
-  ///
-  /// @throws IOException if the directory cannot be listed
   public List<Path> files() throws IOException {
     return AuditSegment.all(file).stream().map(AuditSegment::file).toList();
   }

@@ -87,8 +87,6 @@ public final class AuditSpaceReserve {
 
   /// Frees 256 KiB on each disk that has less, as far as the reserve lasts and is the caller's to
   /// write.
-  ///
-  /// @throws IOException if a ballast file cannot be shortened
   public synchronized void release() throws IOException {
     if (shortage().isEmpty()) {
       return;
@@ -110,8 +108,6 @@ public final class AuditSpaceReserve {
   }
 
   /// Whether a disk is full and less than half of its reserve is left.
-  ///
-  /// @throws IOException if a directory cannot be read
   public boolean isHalfSpent() throws IOException {
     return onePerDisk().stream()
         .anyMatch(directory -> isFull(directory) && heldBytes(directory) < SIZE_BYTES / 2);

@@ -34,15 +34,11 @@ public final class AuditSummary {
   @FunctionalInterface
   public interface RecordSource {
     /// Returns the matching records, newest first.
-    ///
-    /// @throws IOException if the log cannot be read
     List<AuditRecord> search(AuditQuery query) throws IOException;
   }
 
   /// Returns the matching operations, newest first. A query for verbs gets all their records, and
   /// one for a result or text gets no intents.
-  ///
-  /// @throws IOException if the log cannot be read
   public static List<AuditRecord> search(RecordSource source, AuditQuery query) throws IOException {
     if (!query.verbs().isEmpty()) {
       return source.search(query);

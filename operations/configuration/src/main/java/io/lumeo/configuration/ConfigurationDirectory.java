@@ -80,7 +80,6 @@ public final class ConfigurationDirectory {
   /// Checks that [#replace] has the permissions it needs, without changing anything.
   ///
   /// @throws StorageException if a directory is not writable
-  /// @throws IOException if the current files cannot be read
   public void checkReplaceable(List<ConfigSourceFile> sources) throws IOException {
     var changed = new ArrayList<>(dropInFiles());
     for (var source : sources) {

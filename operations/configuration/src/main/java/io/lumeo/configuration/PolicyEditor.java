@@ -38,7 +38,6 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   /// volumes.
   ///
   /// @param names the resolver of the system under its configured name
-  /// @throws StorageException if the volume cannot be resolved
   public static VolumeSelector selector(VolumeNameResolver names, String volume)
       throws StorageException {
     if (volume.isEmpty()) {

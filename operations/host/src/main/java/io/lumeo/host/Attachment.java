@@ -62,8 +62,6 @@ public record Attachment(
   }
 
   /// Creates a record with the real path and the owner of `directory`.
-  ///
-  /// @throws IOException if the directory is inaccessible
   public static Attachment of(
       String id,
       String name,

@@ -31,7 +31,6 @@ public interface AttachmentController {
   /// Makes an attachment's device show the new size of its volume.
   ///
   /// @param fileSystem whether to grow its file system too, if that is mounted writable
-  /// @throws IOException if either cannot be grown
   void grow(String id, long sizeBytes, boolean fileSystem) throws IOException;
 
   /// Discards the free space of an attachment's file system.

@@ -42,8 +42,6 @@ public final class AttachmentEncryption {
   /// Work on a LUKS header.
   public interface HeaderFunction<T> {
     /// Reads or edits a LUKS header.
-    ///
-    /// @throws IOException if the header cannot be read or written
     T apply(LuksHeaderEditor editor) throws IOException;
   }
 
@@ -114,8 +112,6 @@ public final class AttachmentEncryption {
 
   /// Records the key. The proxy of an NBD device gets a copy, because it must be restarted without
   /// the original.
-  ///
-  /// @throws IOException if the key cannot be recorded
   public void useKey(LuksHeader header, LuksKeyFile key) throws IOException {
     var temporary = proxy.directory().resolve("unlocking");
     Files.write(temporary, Json.write(new Unlocked(key.name().toString(), header.sizeBytes())));

@@ -30,8 +30,6 @@ public record AttachmentHealthCheck(AttachmentController attachments) {
   private static final Duration STALL_TIME = Duration.ofSeconds(5);
 
   /// The problems of the selected attachments, and of those whose records are unreadable.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public List<Problem> problems(Predicate<Attachment> selected) throws IOException {
     var attached =
         attachments.list(it -> it.isUnreadable() || (!it.isOwnDevice() && selected.test(it)));
@@ -60,16 +58,12 @@ public record AttachmentHealthCheck(AttachmentController attachments) {
   }
 
   /// The devices of all layers of the selected attachments that depend on a server or a proxy.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public static List<Path> servedDevices(Predicate<Attachment> selected) throws IOException {
     return layersOf(DEVICES.records(it -> !it.isOwnDevice() && selected.test(it)));
   }
 
   /// The [#servedDevices] that a search for physical volumes must not read: all but the plain
   /// devices that respond.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public static List<Path> devicesToAvoid() throws IOException {
     var avoided = new ArrayList<>(DEVICES.records(it -> !it.isOwnDevice()));
     var plain = avoided.stream().filter(it -> it.purpose() == Attachment.Purpose.DEVICE).toList();

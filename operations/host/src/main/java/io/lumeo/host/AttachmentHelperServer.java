@@ -64,7 +64,6 @@ final class AttachmentHelperServer implements Closeable {
   /// Starts listening, and replaces a stale socket.
   ///
   /// @param administrators the users who also get the attachments without an owner: of LVM and Ceph
-  /// @throws IOException if the socket cannot be created
   static AttachmentHelperServer start(
       Path socket,
       AttachmentController attachments,

@@ -244,15 +244,11 @@ public final class DeviceAttacher {
   }
 
   /// The device of an attachment. Needs no privileges.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<Path> device(String id) throws IOException {
     return deviceOf(directory(id));
   }
 
   /// The reason why an attachment cannot do I/O now, if there is a visible one.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<String> problem(Attachment attachment) throws IOException {
     if (hasLostProxy(attachment)) {
       return Optional.of(PROXY_EXITED);
@@ -312,8 +308,6 @@ public final class DeviceAttacher {
   }
 
   /// The result of [#createReadOnlyView], if there is one.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<Path> readOnlyView(Path device) throws IOException {
     return Optional.ofNullable(kernel.byBackend().get(device.toString()));
   }
@@ -391,8 +385,6 @@ public final class DeviceAttacher {
   }
 
   /// Works on the LUKS header of a volume, through its attachment or a temporary one.
-  ///
-  /// @throws IOException if the volume cannot be opened, or the function fails
   public <T> T withHeader(Attachment wanted, AttachmentEncryption.HeaderFunction<T> function)
       throws IOException {
     var directory = directory(wanted.id());
@@ -556,8 +548,6 @@ public final class DeviceAttacher {
 
   /// Excludes other sequences of calls for this attachment, such as attaching, checking and
   /// mounting. Not reentrant.
-  ///
-  /// @throws IOException if the lock file is inaccessible
   public Closeable lockSequence(String id) throws IOException {
     return LockFile.acquire(lockFile("sequence-", directory(id)));
   }

@@ -43,8 +43,6 @@ public record GatewayDirectory(Path directory) {
 
   /// Whether the directory has the caller's credentials for the masters. Another user's are not
   /// used.
-  ///
-  /// @throws IOException if the directory is inaccessible
   public boolean hasCredentials() throws IOException {
     try (var trusted = TrustedDirectory.open(directory)) {
       return StorageDirectories.containsCluster(directory) && trusted.foreignOwner().isEmpty();

@@ -38,8 +38,6 @@ public record HolderRequestSender(
   }
 
   /// Makes or withdraws a request. The holder may be answering at the same time.
-  ///
-  /// @throws StorageException if the record cannot be changed
   public void send(Change.HolderAction action) throws StorageException {
     var audit =
         new ChangeAuditContext(

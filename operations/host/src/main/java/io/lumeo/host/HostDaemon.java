@@ -157,8 +157,6 @@ public final class HostDaemon {
   /// demand.
   ///
   /// @param administrators the users who may act on the attachments without an owner
-  /// @throws IOException if its files cannot be created
-  /// @throws InterruptedException if the thread is interrupted
   public void runAsHelper(Set<String> administrators) throws IOException, InterruptedException {
     try (var helperLock = awaitLock(files.helperLock());
         var lock = helperLock == null ? null : awaitLock(files.lock())) {
@@ -173,9 +171,6 @@ public final class HostDaemon {
 
   /// Runs until it is stopped, another daemon is in charge, or nothing has been attached for ten
   /// seconds.
-  ///
-  /// @throws IOException if its files cannot be created
-  /// @throws InterruptedException if the thread is interrupted
   public void runOnDemand() throws IOException, InterruptedException {
     do {
       try (var lock = LockFile.tryAcquire(files.lock()).orElse(null)) {

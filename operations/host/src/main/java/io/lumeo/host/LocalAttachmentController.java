@@ -56,8 +56,6 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
   }
 
   /// The attachment with this ID, if it has a device.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<AttachmentStatus> find(String id) throws IOException {
     return list(attachment -> attachment.id().equals(id)).stream().findFirst();
   }
@@ -157,8 +155,6 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
   }
 
   /// As [#thawIfAbandoned], for all attachments.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public void thawAbandoned() throws IOException {
     for (var entry :
         devices.list(it -> FrozenFileSystem.isMarked(devices.freezeLock(it.id()))).entrySet()) {

@@ -35,7 +35,6 @@ public record PersistentMounts(FstabFile fstab) {
   /// missing volume must not stop the boot.
   ///
   /// @param address valid in any working directory
-  /// @throws IOException if fstab cannot be written
   public void add(
       StorageAddress address, Attachment attachment, Path mountPoint, List<String> options)
       throws IOException {
@@ -96,8 +95,6 @@ public record PersistentMounts(FstabFile fstab) {
   }
 
   /// Changes the key file in the line of a volume, if it has a line.
-  ///
-  /// @throws IOException if fstab cannot be written
   public void setKeyFile(Attachment attachment, Path keyFile) throws IOException {
     var entry =
         of(attachment.volumeUuid(), Optional.ofNullable(attachment.directory()).map(Path::of))
@@ -142,8 +139,6 @@ public record PersistentMounts(FstabFile fstab) {
   }
 
   /// Gives a line another volume address and options.
-  ///
-  /// @throws IOException if fstab cannot be written
   public void replace(FstabFile.Entry entry, String address, List<String> options)
       throws IOException {
     fstab.replace(entry, new FstabFile.Entry(address, entry.target(), entry.type(), options));
@@ -151,8 +146,6 @@ public record PersistentMounts(FstabFile fstab) {
   }
 
   /// The mount points whose lines name a key file.
-  ///
-  /// @throws IOException if fstab is unreadable
   public List<String> usingKeyFile(Path keyFile) throws IOException {
     return fstab.entries().stream()
         .filter(entry -> keyFileIn(entry.options()).equals(Optional.of(keyFile)))
@@ -188,8 +181,6 @@ public record PersistentMounts(FstabFile fstab) {
 
   /// Makes sure that `mount` finds its helper, which only a package installs, and warns if nothing
   /// starts the volume's server at boot.
-  ///
-  /// @throws IOException if the mount helper cannot be installed
   public static void prepareBoot(Attachment attachment, Consumer<String> warnings)
       throws IOException {
     linkMountHelper(warnings);
@@ -218,16 +209,12 @@ public record PersistentMounts(FstabFile fstab) {
   }
 
   /// Removes the line of a mount point.
-  ///
-  /// @throws IOException if fstab cannot be written
   public void remove(String mountPoint) throws IOException {
     fstab.remove(mountPoint);
     reloadSystemd();
   }
 
   /// The line of a mount point.
-  ///
-  /// @throws IOException if fstab is unreadable
   public Optional<FstabFile.Entry> at(String mountPoint) throws IOException {
     return fstab.entries().stream().filter(entry -> entry.target().equals(mountPoint)).findFirst();
   }
@@ -235,7 +222,6 @@ public record PersistentMounts(FstabFile fstab) {
   /// The line of a volume.
   ///
   /// @param directory of its pool, if the lines of the pool's copies must not match
-  /// @throws IOException if fstab is unreadable
   public Optional<FstabFile.Entry> of(String uuid, Optional<Path> directory) throws IOException {
     for (var entry : fstab.entries()) {
       if (entry.options().contains(UUID_OPTION + uuid)

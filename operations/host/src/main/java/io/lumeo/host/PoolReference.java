@@ -1,6 +1,5 @@
 package io.lumeo.host;
 
-import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,16 +14,10 @@ public record PoolReference(String description, boolean needsRoot, Update update
   @FunctionalInterface
   public interface Update {
     /// Applies the update.
-    ///
-    /// @throws StorageException if a program fails
-    /// @throws IOException if a file cannot be written
-    /// @throws InterruptedException if the thread is interrupted
     void apply() throws IOException, InterruptedException;
   }
 
   /// The fstab lines and the attached volumes of a pool.
-  ///
-  /// @throws IOException if they cannot be listed
   public static List<PoolReference> ofMounts(Path source, Path target) throws IOException {
     var references = new ArrayList<>(PersistentMounts.SYSTEM.referencesTo(source, target));
     for (var attachment :
@@ -41,7 +34,6 @@ public record PoolReference(String description, boolean needsRoot, Update update
   /// The path that a file has after its directory has moved. Other paths stay as they are.
   ///
   /// @param source a real path
-  /// @throws IOException if a symbolic link cannot be resolved
   public static Path relocate(Path path, Path source, Path target) throws IOException {
     for (var parent = path; parent != null && path.isAbsolute(); parent = parent.getParent()) {
       if (parent.equals(source) || (Files.exists(parent) && parent.toRealPath().equals(source))) {

@@ -114,8 +114,6 @@ public record RemoteVolume(
 
   /// The ID of its [Attachment]. It is not the UUID, with which a server could name a volume of
   /// this host.
-  ///
-  /// @throws IOException if the certificate is unreadable
   public String localId() throws IOException {
     return hash(
         new NbdCredentialsReader(Path.of(credentials)).certificate().getSubjectX500Principal()

@@ -68,7 +68,6 @@ public final class TemporaryMount implements Closeable {
   /// number 0.
   ///
   /// @param keyFile for an encrypted device; null for those that this host knows
-  /// @throws IOException if the device cannot be attached or read
   public static NavigableMap<Integer, Partition> partitions(
       BlockDevice device, String name, int sectorBytes, @Nullable Path keyFile) throws IOException {
     var whole =
@@ -126,8 +125,6 @@ public final class TemporaryMount implements Closeable {
   }
 
   /// Attaches a volume read-only by its address, without mounting it.
-  ///
-  /// @throws IOException if it cannot be attached
   public static TemporaryMount attach(String address) throws IOException {
     return create(
         mount -> DEVICES.attach(mount.attachment("", address, Attachment.Purpose.DEVICE, null)));
@@ -151,8 +148,6 @@ public final class TemporaryMount implements Closeable {
   }
 
   /// The block device.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Path device() throws IOException {
     return DEVICES.device(record.toString()).orElseThrow();
   }
@@ -233,8 +228,6 @@ public final class TemporaryMount implements Closeable {
   }
 
   /// Removes what killed processes have left.
-  ///
-  /// @throws IOException if that fails
   public static void removeLeftovers() throws IOException {
     try (var records = Files.list(Files.createDirectories(RECORDS))) {
       for (var other : records.toList()) {

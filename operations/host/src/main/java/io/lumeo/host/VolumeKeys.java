@@ -24,8 +24,6 @@ public record VolumeKeys(LuksHeader header, Set<ByteBuffer> salts) {
 
   /// Reads the key identities of a volume or snapshot; empty if its clients do not encrypt it, or
   /// it has no key yet.
-  ///
-  /// @throws StorageException if it cannot be read
   public static Optional<VolumeKeys> of(StorageSystem system, Volume volume)
       throws StorageException {
     if (!VolumeTags.isEncrypted(volume.tags())) {

@@ -47,7 +47,6 @@ public final class VolumeMounter {
     /// Returns the type of the file system.
     ///
     /// @throws E if the content must not be mounted
-    /// @throws IOException if the device cannot be read or formatted
     String prepare(Path device) throws E, IOException;
   }
 
@@ -80,7 +79,6 @@ public final class VolumeMounter {
   /// @param mountPoint a [canonical][#canonical] path
   /// @param warnings receives what went wrong without preventing the mount
   /// @return the device
-  /// @throws IOException if it cannot be attached, checked or mounted
   /// @throws E if the policy rejects its content
   public static <E extends Exception> Path mount(
       Attachment attachment,
@@ -438,8 +436,6 @@ public final class VolumeMounter {
   }
 
   /// The path as the mount table has it. It need not exist, and may be a dead mount.
-  ///
-  /// @throws IOException if an ancestor is inaccessible
   public static Path canonical(Path path) throws IOException {
     var absolute = path.toAbsolutePath();
     var parent = absolute.getParent();

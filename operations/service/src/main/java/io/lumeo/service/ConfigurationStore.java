@@ -17,13 +17,9 @@ public interface ConfigurationStore {
   Optional<Path> path();
 
   /// Reads the configuration.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   Configuration read() throws IOException;
 
   /// The files as they are now, the main one first.
-  ///
-  /// @throws IOException if they cannot be read
   List<ConfigSourceFile> sources() throws IOException;
 
   /// Parses sources as if they were these files.
@@ -32,26 +28,18 @@ public interface ConfigurationStore {
   Configuration parse(List<ConfigSourceFile> sources) throws StorageException;
 
   /// Returns an editor for the current files.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   PolicyEditor editor() throws IOException;
 
   /// Checks that [#replace] could write these files.
-  ///
-  /// @throws StorageException if a file cannot be replaced
-  /// @throws IOException if the files are inaccessible
   void checkWritable(List<ConfigSourceFile> sources) throws IOException;
 
   /// Writes and activates other files. Nothing is written if they have errors.
   ///
   /// @param before the files that `sources` were derived from
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   Version replace(List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
       throws IOException;
 
   /// Activates an earlier version as a new one.
-  ///
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   Version rollBack(int number, ConfigurationHistory history, String reason) throws IOException;
 
   /// The monitor that serializes read-modify-write cycles within this process.

@@ -6,7 +6,6 @@ import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
-import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.environment.StorageSystemSelector;
@@ -53,22 +52,15 @@ public interface ObservedSystem {
   StorageSystem reader() throws IOException;
 
   /// Runs a query on a recent inventory, which may lack usage and mounts.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query) throws IOException;
 
   /// The full inventory.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   default Inventory inventory() throws IOException {
     return reader().inventory();
   }
 
   /// An inventory that names the volumes, from a server's last poll if there is one.
   ///
-  /// @throws StorageException if the system cannot be read
   /// @throws IOException if a server has not polled the system yet
   default Inventory lastInventory() throws IOException {
     return reader().lastInventory();
@@ -82,24 +74,15 @@ public interface ObservedSystem {
   }
 
   /// The system with the configuration that covers it.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   ConfiguredSystem configured() throws IOException;
 
   /// The configuration, if it has been read already.
   Optional<Configuration> loadedConfiguration();
 
   /// The options that select this system from any working directory.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   List<String> commandOptions(StorageSystemSelector given) throws IOException;
 
   /// How the commands of remedies reach it from any working directory.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   RemedyCommandTarget commandTarget(StorageSystemSelector given) throws IOException;
 
   /// The cached exclusive space of a pool's volumes.

@@ -32,8 +32,6 @@ public interface ServiceContext {
   UserInteraction requester();
 
   /// The caller as the audit log names it.
-  ///
-  /// @throws IOException if the user ID cannot be read
   ChangeAuthor author() throws IOException;
 
   /// The caller's user or token name.
@@ -48,41 +46,27 @@ public interface ServiceContext {
   /// Changes the state database and records that in the audit log, unless this is a dry run.
   ///
   /// @param verb as the audit log names the change
-  /// @throws IOException if the state database or the audit log cannot be written
   void changeState(String verb, List<String> targets, String reason, StateChange change)
       throws IOException;
 
   /// Opens a system for changes, without contacting it.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   StorageSystemHandle open(String system) throws IOException;
 
   /// Like [#open(String)], for a change that needs neither the configuration nor the state. If they
   /// are unusable, a served pool is still opened, because its server audits the change.
   ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
   /// @throws IOException if they are unusable and the system has no server
   default StorageSystemHandle openDespiteFaults(String system) throws IOException {
     return open(system);
   }
 
   /// Opens a host of a configuration, without contacting it.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   ManagedHost open(Configuration configuration, HostSettings host) throws IOException;
 
   /// Runs a query on a system and a recent inventory of it.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   <T> T read(String system, SystemQuery<T> query) throws IOException;
 
   /// Reads a system that must be listed in a configuration, as policies require.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   VolumeNameResolver readConfigured(String system) throws IOException;
 
   /// The hosts that the request selects.
@@ -91,28 +75,17 @@ public interface ServiceContext {
   List<HostSettings> hosts(Configuration configuration) throws IOException;
 
   /// Collects rows from the inventory and the forecasts of each selected host.
-  ///
-  /// @throws StorageException if the only selected host is unreachable
-  /// @throws IOException if the configuration or the state database cannot be read
   <T> HostResults<T> collectFromHosts(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
       throws IOException;
 
   /// The configuration that covers a system.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   ConfigurationStore configurationStore(String system) throws IOException;
 
   /// The configuration that covers a system, if any does. The system need not exist.
-  ///
-  /// @throws StorageException if the system is invalid
-  /// @throws IOException if the configuration is unreadable or invalid
   Optional<Configuration> findConfiguration(String system) throws IOException;
 
   /// The state directory of a system, with or without a configuration. It need not exist.
-  ///
-  /// @throws StorageException if the system is invalid
-  /// @throws IOException if the configuration is unreadable or invalid
   Path stateDirectory(String system) throws IOException;
 
   /// Reads the secrets that a configuration names.
@@ -121,8 +94,6 @@ public interface ServiceContext {
   /// Runs a query on the state database.
   ///
   /// @param component whose tables are needed, such as `runs`
-  /// @throws StorageException if the state query fails
-  /// @throws IOException if the configuration or the state database cannot be read
   <T> T withState(Configuration configuration, String component, StateQuery<T> query)
       throws IOException;
 
@@ -130,13 +101,9 @@ public interface ServiceContext {
   ChangeService changes(Optional<Configuration> configuration);
 
   /// Opens the state database and the audit log for runs on behalf of the caller.
-  ///
-  /// @throws IOException if either cannot be opened
   StateDatabaseSession workspace(Optional<Configuration> configuration) throws IOException;
 
   /// Whether an agent is running for this configuration.
-  ///
-  /// @throws IOException if the state database is inaccessible
   boolean hasAgent(Configuration configuration) throws IOException;
 
   /// Refreshes this process's cached data about a host.
@@ -151,8 +118,6 @@ public interface ServiceContext {
   List<String> commandOptions() throws IOException;
 
   /// The configuration of the default system, which must exist.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   default Configuration configuration() throws IOException {
     return configurationStore("").read();
   }
@@ -166,8 +131,6 @@ public interface ServiceContext {
   }
 
   /// Asks for [confirmation][UserInteraction#confirm], unless this is a dry run.
-  ///
-  /// @throws IOException if the caller declines or cannot be prompted
   default void confirm(String loss) throws IOException {
     if (!dryRun()) {
       requester().confirm(loss);
@@ -207,7 +170,6 @@ public interface ServiceContext {
   /// Warns that something needs an agent, unless one is running.
   ///
   /// @param work such as `alerts are sent`
-  /// @throws IOException if the state database is inaccessible
   default void warnIfNoAgent(Configuration configuration, String work) throws IOException {
     if (!hasAgent(configuration)) {
       warn("no server or agent is running; %s only while one runs".formatted(work));
@@ -224,7 +186,6 @@ public interface ServiceContext {
     /// Runs the query.
     ///
     /// @throws StorageException if the system reports an error
-    /// @throws IOException if local I/O fails
     T run(StorageSystem system, VolumeNameResolver names) throws IOException;
   }
 
@@ -232,9 +193,6 @@ public interface ServiceContext {
   @FunctionalInterface
   interface StateQuery<T> {
     /// Runs the query.
-    ///
-    /// @throws StorageException if the state query fails
-    /// @throws IOException if the configuration or the state database cannot be read
     T run(Optional<StateDatabase> database) throws IOException;
   }
 
@@ -242,8 +200,6 @@ public interface ServiceContext {
   @FunctionalInterface
   interface StateChange {
     /// Applies the change.
-    ///
-    /// @throws IOException if the database cannot be written
     void apply(StateDatabase database) throws IOException;
   }
 }

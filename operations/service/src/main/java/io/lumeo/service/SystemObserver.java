@@ -1,7 +1,6 @@
 package io.lumeo.service;
 
 import io.lumeo.alerts.AlertDetails;
-import io.lumeo.block.StorageException;
 import io.lumeo.problem.Problem;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
@@ -18,37 +17,24 @@ public interface SystemObserver {
   StorageSystemSelector selector();
 
   /// Finds the SYSTEM of an address.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   ObservedSystem locate(String system) throws IOException;
 
   /// Like [#locate], but a server takes the inventory from its last poll even if a fresh one is
   /// cheap, because that would wait for a change that hangs.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   default ObservedSystem locateAsPolled(String system) throws IOException {
     return locate(system);
   }
 
   /// All known systems.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   List<? extends ObservedSystem> all() throws IOException;
 
   /// All known systems, and those that a health check covers unless one is named.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   DefaultScope defaultScope() throws IOException;
 
   /// The problems of this host's attached volumes, which are found even if their systems do not
   /// answer. A server reports them with each system instead.
   ///
   /// @param system the SYSTEM of an address; empty for the selected one, or else for all
-  /// @throws IOException if the kernel's state cannot be read
   default List<Problem> attachmentProblems(String system) throws IOException {
     return List.of();
   }
@@ -62,16 +48,11 @@ public interface SystemObserver {
   }
 
   /// The firing, pending and recently resolved alerts of one system, or of all.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   List<AlertDetails> alerts(@Nullable String system) throws IOException;
 
   /// The forecasts of one system, or of all.
   ///
   /// @param opened receives the databases that the forecasts read, for the caller to close
-  /// @throws StorageException if the only system cannot be read
-  /// @throws IOException if the configuration or the state database cannot be read
   HostResults<StorageSystemForecast> forecasts(
       @Nullable String system, Consumer<StateDatabase> opened) throws IOException;
 

@@ -18,7 +18,6 @@ public interface UserInteraction {
   ///
   /// @param loss describes the loss, as a clause in the future tense
   /// @return whether the consent covers exactly this loss, so that the plan must not be recomputed
-  /// @throws IOException if the caller declines or cannot be prompted
   default boolean confirm(String loss) throws IOException {
     return false;
   }

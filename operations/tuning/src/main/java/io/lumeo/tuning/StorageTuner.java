@@ -60,8 +60,6 @@ public final class StorageTuner {
   // --- leftovers
 
   /// Lists the scratch volumes, pools and volume groups left by earlier benchmarks.
-  ///
-  /// @throws StorageException if an LVM command fails
   public List<String> leftovers() throws StorageException {
     return ScratchResource.find(host).stream().map(ScratchResource::name).toList();
   }

@@ -14,8 +14,6 @@ public record TestCertificate(Path file, SSLContext context) {
   public static final String PASSWORD = "changeit";
 
   /// Creates a self-signed certificate in `directory`.
-  ///
-  /// @throws IOException if `keytool` fails
   public static TestCertificate in(Path directory)
       throws IOException, InterruptedException, GeneralSecurityException {
     var file = directory.resolve("key.p12");
@@ -48,8 +46,6 @@ public record TestCertificate(Path file, SSLContext context) {
   }
 
   /// Returns a context that trusts this certificate, and presents another one or none.
-  ///
-  /// @throws IOException if a key store cannot be read
   public SSLContext contextPresenting(@Nullable TestCertificate other)
       throws IOException, GeneralSecurityException {
     return context(other == null ? null : other.file, file);

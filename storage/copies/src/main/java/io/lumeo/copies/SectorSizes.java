@@ -26,8 +26,6 @@ public record SectorSizes(int contentBytes, int targetBytes) {
   }
 
   /// The sector size that a volume's content was written for, in bytes.
-  ///
-  /// @throws StorageException if the system cannot be queried
   public static int ofContent(StorageSystem system, Volume volume) throws StorageException {
     var recorded = VolumeTags.sectorSizeIn(volume.tags());
     return recorded.isPresent() ? recorded.get() : system.sectorBytes(volume.pool());

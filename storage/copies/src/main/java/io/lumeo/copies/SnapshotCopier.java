@@ -47,8 +47,6 @@ public final class SnapshotCopier {
   @FunctionalInterface
   public interface ChangeApplier {
     /// Plans and applies the change.
-    ///
-    /// @throws StorageException if the change is rejected or fails
     PlanOutcome apply(StorageSystem system, Change change) throws StorageException;
 
     /// Like [#apply], but treats a rollback as a failure.

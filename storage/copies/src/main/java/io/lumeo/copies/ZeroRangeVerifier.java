@@ -16,7 +16,6 @@ public final class ZeroRangeVerifier {
   /// Whether these ranges of a volume contain only zeroes.
   ///
   /// @param ranges sector-aligned and in ascending order
-  /// @throws StorageException if the volume cannot be read
   public static boolean readsAsZeroes(StorageSystem system, String volume, List<VolumeRange> ranges)
       throws StorageException {
     for (var batch : VolumeRange.batches(ranges)) {

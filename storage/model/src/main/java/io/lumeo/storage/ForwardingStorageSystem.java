@@ -40,14 +40,10 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   @FunctionalInterface
   public interface Operation<T> {
     /// Performs the call on `system`.
-    ///
-    /// @throws StorageException if the call fails
     T apply(StorageSystem system) throws StorageException;
   }
 
   /// Passes a call on to the delegate. A subclass may choose another system for each call.
-  ///
-  /// @throws StorageException if the call fails
   protected <T> T forward(Operation<T> operation) throws StorageException {
     return operation.apply(system);
   }

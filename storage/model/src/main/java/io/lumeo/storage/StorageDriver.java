@@ -45,14 +45,11 @@ public interface StorageDriver {
   /// @param name its name in the configuration
   /// @param options the configured values of its [#options]
   /// @param state the directory of journals and locks
-  /// @throws StorageException if the options are invalid
   StorageSystem open(String name, Map<String, String> options, Path state, InstantSource clock)
       throws StorageException;
 
   /// Creates the system with an inspector, which a driver needs if it cannot read file systems
   /// itself.
-  ///
-  /// @throws StorageException if the options are invalid
   default StorageSystem open(
       String name,
       Map<String, String> options,

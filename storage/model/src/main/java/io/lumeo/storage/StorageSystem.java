@@ -44,8 +44,6 @@ public interface StorageSystem {
 
   /// Reads a consistent inventory of all pools, volumes and devices. As expensive as the system's
   /// own report.
-  ///
-  /// @throws StorageException if the system cannot be queried
   Inventory inventory() throws StorageException;
 
   /// Whether [#inventory] is cheap enough to call for every request instead of caching it.
@@ -55,16 +53,12 @@ public interface StorageSystem {
 
   /// Like [#inventory], but without probing the volumes' content. Sufficient to resolve names, and
   /// cheaper on some systems.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default Inventory basicInventory() throws StorageException {
     return inventory();
   }
 
   /// Like [#basicInventory], but a system with a server may answer from that server's last poll.
   /// Such an answer does not wait for a change that hangs in a disk.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default Inventory lastInventory() throws StorageException {
     return basicInventory();
   }
@@ -72,7 +66,6 @@ public interface StorageSystem {
   /// Runs the driver's own health checks. Read-only, but more expensive than [#inventory].
   ///
   /// @param advisors creates the advisor for the checked inventory
-  /// @throws StorageException if the system cannot be queried
   default HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageException {
     return new HealthCheckResult(inventory(), List.of());
@@ -80,15 +73,11 @@ public interface StorageSystem {
 
   /// Keeps the system's connection or files open until the result is closed, so that the calls in
   /// between reuse them. Other clients may be blocked meanwhile.
-  ///
-  /// @throws IOException if the system cannot be opened
   default Closeable keepOpen() throws IOException {
     return () -> {};
   }
 
   /// The driver-specific properties of a pool or volume, as JSON fields for display.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default Map<String, @Nullable Object> details(String uuid) throws StorageException {
     return Map.of();
   }
@@ -97,7 +86,6 @@ public interface StorageSystem {
   /// every client overrides this.
   ///
   /// @param volume the volume's UUID
-  /// @throws StorageException if the system cannot be queried
   default boolean isInUse(String volume) throws StorageException {
     var now = basicInventory();
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
@@ -105,23 +93,18 @@ public interface StorageSystem {
 
   /// Whether scheduled retention and the trash must delete nothing, because the system's metadata
   /// was restored and may lack later holds.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default boolean isExpiryPaused() throws StorageException {
     return false;
   }
 
   /// Samples the usage of all pools and volumes without taking the system's locks. Cheap enough to
   /// poll every few seconds.
-  ///
-  /// @throws StorageException if the system cannot be queried
   List<UsageSample> usage() throws StorageException;
 
   /// Reads the I/O counters that the system keeps for its volumes, pools and disks. The kernel's
   /// counters of a system whose volumes are block devices are not among them.
   ///
   /// @param seen a recent inventory; the result may have other volumes too
-  /// @throws StorageException if the system cannot be queried
   default IoSample ioCounters(Inventory seen) throws StorageException {
     return IoSample.EMPTY;
   }
@@ -131,7 +114,6 @@ public interface StorageSystem {
   ///
   /// @param pool the pool's UUID
   /// @return an empty list if the system cannot measure it
-  /// @throws StorageException if the mappings cannot be read
   default List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return List.of();
   }
@@ -214,7 +196,6 @@ public interface StorageSystem {
   ///
   /// @param snapshot its UUID
   /// @return disjoint ranges in ascending order
-  /// @throws StorageException if the system cannot be queried
   default List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     return List.of();
   }
@@ -222,7 +203,6 @@ public interface StorageSystem {
   /// The logical sector size of a pool's volumes, in bytes.
   ///
   /// @param pool its uuid
-  /// @throws StorageException if the system cannot be queried
   default int sectorBytes(String pool) throws StorageException {
     return UnitFormat.SECTOR_BYTES;
   }
@@ -264,8 +244,6 @@ public interface StorageSystem {
 
   /// Like [#checksums(String, List, int)], and passes the number of bytes read to `onRead`: for
   /// each unit if the driver can, and otherwise at the end.
-  ///
-  /// @throws StorageException if the volume cannot be accessed
   default List<String> checksums(
       String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
       throws StorageException {
@@ -318,13 +296,9 @@ public interface StorageSystem {
   PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException;
 
   /// Lists the plans that this or an earlier process started but did not finish, oldest first.
-  ///
-  /// @throws StorageException if the journal or the system cannot be read
   List<UnfinishedPlan> unfinishedPlans() throws StorageException;
 
   /// Lists the unfinished plans, using a fresh inventory to avoid another query if there are none.
-  ///
-  /// @throws StorageException if the journal or the system cannot be read
   default List<UnfinishedPlan> unfinishedPlans(Inventory inventory) throws StorageException {
     return unfinishedPlans();
   }

@@ -68,7 +68,6 @@ public final class ContainerdSnapshotter {
   /// Opens the metadata in `root`, and deletes the volumes that a crash has left.
   ///
   /// @throws StorageException if the pool does not exist or cannot be read
-  /// @throws IOException if the metadata is unreadable
   public static ContainerdSnapshotter open(
       AttachmentService attachments, Path root, BaseLayerSpec base) throws IOException {
     var snapshotter = new ContainerdSnapshotter(attachments, root, base);

@@ -16,13 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// The requests to the Kubernetes API server that the driver makes. Objects are JSON trees.
 public interface KubernetesApi {
   /// Reads the object at a path such as `/api/v1/persistentvolumes/NAME`.
-  ///
-  /// @throws IOException if the request fails
   @Nullable Object get(String path) throws IOException;
 
   /// Applies a JSON merge patch (RFC 7386).
-  ///
-  /// @throws IOException if the request fails
   void patch(String path, Map<String, ?> patch) throws IOException;
 
   /// The API as a pod sees it.

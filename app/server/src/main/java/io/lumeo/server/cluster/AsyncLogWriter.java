@@ -63,8 +63,6 @@ public final class AsyncLogWriter implements AutoCloseable {
   }
 
   /// Waits without a timeout until the destination has caught up.
-  ///
-  /// @throws InterruptedException if the thread is interrupted
   public void awaitBacklog() throws InterruptedException {
     while (!backlog.isDone() && !executor.isShutdown()) {
       if (!awaitBriefly(backlog) && Thread.interrupted()) {

@@ -29,8 +29,6 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
   }
 
   /// The lifetime of a running process.
-  ///
-  /// @throws IOException if `/proc` is unreadable
   public static HolderLifetime ofProcess(long pid) throws IOException {
     return new HolderLifetime(
         currentBoot(),
@@ -41,8 +39,6 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
   }
 
   /// The lifetime of an existing file or directory, at most until a reboot.
-  ///
-  /// @throws IOException if its parent or `/proc` is unreadable
   public static HolderLifetime ofPath(Path path) throws IOException {
     return new HolderLifetime(currentBoot(), parentDevice(path), 0, 0, path.toString());
   }

@@ -85,8 +85,6 @@ public record VolumeHolder(
   }
 
   /// The name of this host.
-  ///
-  /// @throws IOException if `/proc` is unreadable
   public static String hostName() throws IOException {
     return sanitize(Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).getFirst());
   }

@@ -101,8 +101,6 @@ public final class FuseDevice implements Closeable {
   }
 
   /// Sends one complete reply. A reply to an abandoned request is ignored.
-  ///
-  /// @throws IOException if the kernel rejects the reply
   public void write(MemorySegment reply) throws IOException {
     long count = LinuxSyscalls.callForLong(WRITE, descriptor, reply, reply.byteSize(), 0);
     if (count != -Errno.ENOENT && count != -Errno.ENODEV) {
@@ -111,8 +109,6 @@ public final class FuseDevice implements Closeable {
   }
 
   /// Causes the pending [#read] and all later ones to return 0.
-  ///
-  /// @throws IOException if the eventfd cannot be written
   public void wake() throws IOException {
     woken = true;
     try (var arena = Arena.ofConfined()) {

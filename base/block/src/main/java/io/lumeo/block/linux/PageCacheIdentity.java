@@ -36,7 +36,6 @@ public final class PageCacheIdentity {
   /// as it does since Linux 5.8.
   ///
   /// @param device the number of the file's file system, as in `8:1`
-  /// @throws IOException if `/proc` or `/sys` is unreadable
   public static Optional<String> of(int descriptor, String device, long inode) throws IOException {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(BUFFER_BYTES, Long.BYTES);

@@ -30,8 +30,6 @@ public final class IoRecorder {
   @FunctionalInterface
   public interface Request {
     /// Performs the request.
-    ///
-    /// @throws IOException if it fails
     void run() throws IOException;
   }
 
@@ -46,8 +44,6 @@ public final class IoRecorder {
   }
 
   /// Performs a request and records it. A failed request counts with its latency, but no bytes.
-  ///
-  /// @throws IOException if the request fails
   public void measure(IoOperation operation, long bytes, Request request) throws IOException {
     long startNanos = clock.getAsLong();
     long doneBytes = 0;

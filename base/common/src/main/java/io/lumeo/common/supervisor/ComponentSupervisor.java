@@ -56,7 +56,6 @@ public final class ComponentSupervisor implements AutoCloseable {
     /// Runs the action once.
     ///
     /// @throws IOException if the component does not work; the message is shown to administrators
-    /// @throws InterruptedException if the thread is interrupted
     void run() throws IOException, InterruptedException;
   }
 

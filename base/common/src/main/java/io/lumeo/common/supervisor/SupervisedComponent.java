@@ -105,8 +105,6 @@ public final class SupervisedComponent implements AutoCloseable {
   }
 
   /// Waits without a timeout until the last action of a [closed][#close] component has returned.
-  ///
-  /// @throws InterruptedException if the thread is interrupted
   public void awaitTermination() throws InterruptedException {
     thread.join();
   }

@@ -41,8 +41,6 @@ public record DatanodeRoutes(
   @FunctionalInterface
   public interface DiskReloader {
     /// Adds the new disks in the configuration file. Blocks.
-    ///
-    /// @throws IOException if the file is invalid or a disk cannot be opened
     DiskReloadResult reload() throws IOException;
   }
 

@@ -19,8 +19,6 @@ public final class BackupWorkDirectories {
   }
 
   /// Deletes a directory recursively if it exists, without following links.
-  ///
-  /// @throws IOException if an entry cannot be deleted
   public static void delete(Path directory) throws IOException {
     if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
       try (var all = Files.walk(directory)) {

@@ -135,8 +135,6 @@ public final class ClusterBackupLocation implements Closeable {
   }
 
   /// Writes the given state as a metadata archive, after [#prepare].
-  ///
-  /// @throws IOException if the repository cannot be written
   public ClusterBackupSummary write(MasterBackupContents saved) throws IOException {
     return MasterMetadataArchive.write(saved, repository(), ProgressMonitor.none());
   }
@@ -146,7 +144,6 @@ public final class ClusterBackupLocation implements Closeable {
   ///
   /// @param adopt whether to adopt all backups of the kind first
   /// @return the number of backups that belong to other writers
-  /// @throws IOException if they cannot be listed or deleted
   public int expire(ClusterBackupKind kind, Instant before, boolean adopt, ProgressMonitor progress)
       throws IOException {
     var owner = Objects.requireNonNull(catalog, "only an owner deletes backups");

@@ -32,7 +32,6 @@ public final class DataBackupReader {
     /// Receives one block.
     ///
     /// @param bytes empty for a hole
-    /// @throws IOException if the block cannot be processed
     void accept(int block, byte[] bytes) throws IOException;
   }
 

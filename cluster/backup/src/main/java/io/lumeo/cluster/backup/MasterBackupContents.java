@@ -73,7 +73,6 @@ public final class MasterBackupContents {
   /// Opens the [#DIRECTORY] of a backup.
   ///
   /// @param stateName the current name of its [#STATE] file
-  /// @throws IOException if the description is unreadable
   public static MasterBackupContents read(Path directory, String stateName) throws IOException {
     var file = directory.resolve(stateName);
     var description = directory.resolve(DESCRIPTION);

@@ -19,7 +19,6 @@ public final class OfflineReplicaRestorer {
     ///
     /// @param clonedFromParent whether the replica starts with its parent's content rather than
     ///   empty
-    /// @throws IOException if the backup cannot be read or the store cannot be written
     void writeTo(ExtentStore store, boolean clonedFromParent) throws IOException;
   }
 
@@ -55,7 +54,6 @@ public final class OfflineReplicaRestorer {
   /// marked complete only after all its data is on disk, and is deleted if `content` fails.
   ///
   /// @return whether the replica was created
-  /// @throws IOException if the store or `content` fails
   public boolean restore(ReplicaSpec spec, ContentWriter content) throws IOException {
     long pid = spec.pid();
     var old = replicas.get(pid);

@@ -96,7 +96,6 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// Opens a store with an embedded gateway that does not listen, for commands and tests.
   ///
   /// @param admin supplies the credentials and masters; the caller closes it
-  /// @throws IOException if the cluster status cannot be fetched
   public static ClusterFileStore open(ClusterAdminClient admin) throws IOException {
     var status = admin.call(new ClusterAdminRequest.GetStatus(false));
     var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);

@@ -17,8 +17,6 @@ public final class EtagCalculator {
   private EtagCalculator() {}
 
   /// Reads the stream to its end and returns its ETag.
-  ///
-  /// @throws IOException if the stream cannot be read
   public static String of(InputStream bytes) throws IOException {
     var digest = digest();
     new DigestInputStream(bytes, digest).transferTo(OutputStream.nullOutputStream());

@@ -25,8 +25,6 @@ public final class MasterMetadataBackup {
   /// The bytes returned by [io.lumeo.cluster.protocol.ClusterAdminRequest.Backup].
   public interface Image {
     /// Opens a stream of the image's bytes, from the start.
-    ///
-    /// @throws IOException if they are unavailable
     InputStream open() throws IOException;
   }
 
@@ -77,15 +75,11 @@ public final class MasterMetadataBackup {
   }
 
   /// Opens the image, which may wait for the disk.
-  ///
-  /// @throws IOException if it cannot be read
   public StateImageReader open() throws IOException {
     return new StateImageReader(geometry, image.open());
   }
 
   /// Reconciles the backup with the datanodes' reports; see [MasterRestoreReconciler#reconcile].
-  ///
-  /// @throws IOException if the snapshot cannot be loaded
   public byte[] reconcile(
       FileNamespace files, ReplicaReportSet reportSet, int randomOffset, Instant at)
       throws IOException {

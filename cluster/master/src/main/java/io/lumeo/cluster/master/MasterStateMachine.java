@@ -74,8 +74,6 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
   }
 
   /// Writes the leader epoch and the state on the heap; see [ClusterState#saveHeap].
-  ///
-  /// @throws IOException if the stream cannot be written
   public void saveHeap(OutputStream snapshot, LoopCaller loop) throws IOException {
     writeEpoch(snapshot);
     state.saveHeap(snapshot, loop);
@@ -90,8 +88,6 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
 
   /// Replaces the leader epoch and the state with a snapshot; see [ClusterState#load(InputStream,
   /// LoopCaller.Action, LoopCaller)].
-  ///
-  /// @throws IOException if the snapshot is unreadable or damaged
   public void load(InputStream snapshot, LoopCaller.Action<IOException> resetStore, LoopCaller loop)
       throws IOException {
     long saved = readEpoch(snapshot);

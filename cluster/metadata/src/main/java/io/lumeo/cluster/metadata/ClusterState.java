@@ -132,8 +132,6 @@ public final class ClusterState {
   }
 
   /// Writes a snapshot of the state. Equal states produce equal bytes.
-  ///
-  /// @throws IOException if the stream cannot be written
   public void save(OutputStream out) throws IOException {
     try (var image = export(LoopCaller.DIRECT)) {
       image.transferTo(out);
@@ -141,8 +139,6 @@ public final class ClusterState {
   }
 
   /// Returns what [#save] would write now, as a stream that later commands do not change.
-  ///
-  /// @throws IOException if the store has failed
   public StateImageExport export(LoopCaller loop) throws IOException {
     var heap = new ByteArrayOutputStream();
     writeHeap(heap, loop);
@@ -150,8 +146,6 @@ public final class ClusterState {
   }
 
   /// Like [#save], without the rows of the store.
-  ///
-  /// @throws IOException if the stream cannot be written
   public void saveHeap(OutputStream out, LoopCaller loop) throws IOException {
     writeHeap(out, loop);
     new RaftSnapshotFrameCodec().write(out, new byte[0]);

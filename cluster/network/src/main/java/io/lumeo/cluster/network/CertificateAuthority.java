@@ -84,8 +84,6 @@ public final class CertificateAuthority {
   }
 
   /// Writes new credentials for `node` to `dir`, replacing existing ones.
-  ///
-  /// @throws IOException if the node id is invalid or the files cannot be written
   public NodeCredentials enroll(PeerIdentity node, Path dir) throws IOException {
     return enroll(node, dir, Instant.now());
   }
@@ -128,8 +126,6 @@ public final class CertificateAuthority {
 
   /// Replaces a certificate of this CA that has expired or is about to, without the leader. The new
   /// one has the same revocation count, so a revoked holder stays revoked.
-  ///
-  /// @throws IOException if the files cannot be written
   public void renewIfExpiring(NodeCredentials credentials) throws IOException {
     if (credentials.isExpiring() && hasIssued(credentials)) {
       enroll(credentials.subject().holder(), credentials.directory(), credentials.now());

@@ -76,8 +76,6 @@ public final class ClusterAdminClient implements ClusterRequestSender, AutoClose
   }
 
   /// Replaces the addresses of the masters in a directory.
-  ///
-  /// @throws IOException if the file cannot be written
   public static void setMasters(Path dir, List<String> masters) throws IOException {
     new CredentialsDirectory(dir).write(MASTERS, String.join("\n", masters) + "\n");
   }

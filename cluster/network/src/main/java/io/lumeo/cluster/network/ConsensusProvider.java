@@ -20,8 +20,6 @@ public interface ConsensusProvider {
 
   /// Records the first members of a new cluster in a directory that has no log yet. Without them, a
   /// master starts empty and waits until the leader adds it.
-  ///
-  /// @throws IOException if the directory cannot be written
   void bootstrap(Path directory, List<ReplicatedLog.RaftMember> members) throws IOException;
 
   /// Loads the last snapshot into `state`, and begins to take part. Must not be called on `loop`.
@@ -51,25 +49,19 @@ public interface ConsensusProvider {
   /// running.
   ///
   /// @param cluster the uuid
-  /// @throws IOException if a file is unreadable or damaged
   List<ReplicatedLog.RaftMember> readMembers(Path directory, String cluster) throws IOException;
 
   /// Atomically records new addresses of existing members. A running master applies them within a
   /// second. Membership, votes and the log are unchanged.
-  ///
-  /// @throws IOException if they cannot be written
   void moveMembers(Path directory, List<ReplicatedLog.RaftMember> moved) throws IOException;
 
   /// Moves a damaged directory away, so that the next [#open] begins empty. Safe only once the
   /// others have removed this master from their group.
   ///
   /// @return where the files are now
-  /// @throws IOException if the directory cannot be moved
   Path quarantine(Path directory) throws IOException;
 
   /// Returns the sorted names of the results of [#quarantine] that still exist.
-  ///
-  /// @throws IOException if they cannot be listed
   List<String> listQuarantined(Path directory) throws IOException;
 
   /// The result of [#readOffline].

@@ -33,9 +33,6 @@ public final class NbdClientCertificate {
   @FunctionalInterface
   public interface Issuer {
     /// Returns the new certificate and the CA's, in PEM format.
-    ///
-    /// @throws IOException if a pool's CA cannot be read
-    /// @throws StorageException if a cluster's CA is unavailable
     String issue(JoinRequest.IssueNbdClientCertificate request) throws IOException;
   }
 
@@ -47,9 +44,6 @@ public final class NbdClientCertificate {
   }
 
   /// Creates a key, which the issuer never sees, and its certificate.
-  ///
-  /// @throws IOException if a pool's CA cannot be read
-  /// @throws StorageException if a cluster's CA is unavailable
   public static NbdClientCertificate create(String client, Duration validFor, Issuer issuer)
       throws IOException {
     var keys = PemCodec.newKeyPair();
@@ -65,9 +59,6 @@ public final class NbdClientCertificate {
   }
 
   /// Creates another certificate for the same key.
-  ///
-  /// @throws IOException if a pool's CA cannot be read
-  /// @throws StorageException if a cluster's CA is unavailable
   public NbdClientCertificate renew(String client, Duration validFor, Issuer issuer)
       throws IOException {
     var request =

@@ -48,8 +48,6 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
   @FunctionalInterface
   public interface Issuer {
     /// Returns the new certificate and the CA's, in PEM format.
-    ///
-    /// @throws IOException if the CA is unavailable
     String issue(JoinRequest.IssueNbdServerCertificate request) throws IOException;
   }
 
@@ -97,8 +95,6 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
   }
 
   /// Loads or requests the certificate, unless it is current.
-  ///
-  /// @throws IOException if the files are invalid or the CA is unavailable
   public synchronized void refresh() throws IOException {
     try {
       if (directory.usesExternalCa()) {

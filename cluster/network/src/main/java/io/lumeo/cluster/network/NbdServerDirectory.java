@@ -39,8 +39,6 @@ public record NbdServerDirectory(Path path) {
   }
 
   /// The earliest expiry in the installed certificate chain; empty if there is none.
-  ///
-  /// @throws IOException if it is unreadable or invalid
   public Optional<Instant> externalCertificateExpiry() throws IOException {
     return usesExternalCa()
         ? read(serverFiles().chain()).stream()
@@ -50,15 +48,11 @@ public record NbdServerDirectory(Path path) {
   }
 
   /// The UUID of the pool's CA; empty if it has none yet.
-  ///
-  /// @throws IOException if the CA is unreadable or damaged
   public Optional<String> authorityUuid() throws IOException {
     return load().map(NbdCertificateAuthority::uuid);
   }
 
   /// Returns a new certificate and that of the pool's CA, in PEM format.
-  ///
-  /// @throws IOException if the CA cannot be read or created
   public String issueServerCertificate(JoinRequest.IssueNbdServerCertificate request)
       throws IOException {
     return authority().issue(request, Instant.now());

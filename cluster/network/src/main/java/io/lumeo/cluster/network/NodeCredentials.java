@@ -184,8 +184,6 @@ public final class NodeCredentials {
 
   /// Durably adds removed datanodes. The record is kept with the certificate, so that it outlives
   /// the masters' state. Blocks only if something is new.
-  ///
-  /// @throws IOException if the record cannot be written
   public void recordRemovals(List<EnrolledPeer> datanodes) throws IOException {
     removed.add(datanodes);
     removed.save();

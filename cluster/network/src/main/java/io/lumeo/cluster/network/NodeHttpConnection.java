@@ -17,8 +17,6 @@ public record NodeHttpConnection(
   public interface Server {
     /// Serves a connection, on that connection's own thread. The connection is closed when this
     /// returns.
-    ///
-    /// @throws IOException if the connection fails
     void serve(NodeHttpConnection connection) throws IOException;
   }
 

@@ -108,7 +108,6 @@ public final class TlsRpcServer implements AutoCloseable {
   /// protocol is not served there, so that this node never answers for another. Call at most once.
   ///
   /// @throws BindException if another program has one of them; the server keeps running
-  /// @throws IOException if the network interfaces cannot be read
   public void serveHttpOnLocalhost() throws IOException {
     var own = listener.getInetAddress();
     if (own.isAnyLocalAddress()) {

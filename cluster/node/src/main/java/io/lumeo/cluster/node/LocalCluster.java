@@ -203,8 +203,6 @@ public final class LocalCluster {
 
   /// Points the [directory's socket][ClusterAdminDirectory#nbdSocket] at this gateway, like a
   /// floating IP address, so that clients reconnect to it.
-  ///
-  /// @throws IOException if the link cannot be replaced
   public void routeTo(String gateway) throws IOException {
     var next = directory.path().resolve("nbd.sock.next");
     Files.deleteIfExists(next);

@@ -22,7 +22,6 @@ public final class MasterStateExporter {
     /// Stores the state.
     ///
     /// @param unconfirmedEntries see [io.lumeo.cluster.network.ConsensusProvider.OfflineLog]
-    /// @throws IOException if it cannot be stored
     void write(MasterBackupContents state, long unconfirmedEntries) throws IOException;
   }
 

@@ -27,8 +27,6 @@ public final class SameHostDatanodeClient implements AutoCloseable {
   private final ClusterAdminClient client;
 
   /// Creates a client.
-  ///
-  /// @throws IOException if the datanode's certificate cannot be read
   public SameHostDatanodeClient(NodeConfiguration configuration) throws IOException {
     this.configuration = configuration;
     this.client = ClusterAdminClient.ofNode(configuration.certificates(), configuration.masters());

@@ -73,13 +73,9 @@ public interface ReplicatedLog {
     Object apply(byte[] command);
 
     /// Writes a snapshot of the state.
-    ///
-    /// @throws IOException if the stream cannot be written
     void save(OutputStream snapshot) throws IOException;
 
     /// Replaces the state with a snapshot.
-    ///
-    /// @throws IOException if the snapshot is unreadable or damaged
     void load(InputStream snapshot) throws IOException;
 
     /// Applies the part of a command that needs the disk. The result applies the rest, on the loop.
@@ -89,16 +85,12 @@ public interface ReplicatedLog {
 
     /// Writes a snapshot, and may create the directory `checkpoint` with immutable files that
     /// belong to it.
-    ///
-    /// @throws IOException if either cannot be written
     default void saveCheckpoint(OutputStream snapshot, Path checkpoint, LoopCaller loop)
         throws IOException {
       loop.run(() -> save(snapshot));
     }
 
     /// Replaces the state with the output of [#saveCheckpoint].
-    ///
-    /// @throws IOException if it is unreadable or damaged
     default void loadCheckpoint(InputStream snapshot, Path checkpoint, LoopCaller loop)
         throws IOException {
       loop.run(() -> load(snapshot));

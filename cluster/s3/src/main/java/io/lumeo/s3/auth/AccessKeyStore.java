@@ -137,8 +137,6 @@ public final class AccessKeyStore {
   }
 
   /// Revokes a key and its presigned URLs. Requests in progress continue.
-  ///
-  /// @throws IOException if the request to the masters fails
   public void revoke(AccessKey key) throws IOException {
     var stored = files.property(S3PropertyKeys.KEY + key.id());
     if (stored.isPresent()) {

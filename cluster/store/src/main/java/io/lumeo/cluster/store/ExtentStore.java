@@ -75,13 +75,9 @@ public interface ExtentStore extends Closeable {
   long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch) throws IOException;
 
   /// Makes all completed changes durable. Concurrent callers share one disk write.
-  ///
-  /// @throws IOException if the store fails
   void flush() throws IOException;
 
   /// Flushes, empties the log if there is one, and releases the space of freed blocks.
-  ///
-  /// @throws IOException if the store fails
   default void checkpoint() throws IOException {
     flush();
   }

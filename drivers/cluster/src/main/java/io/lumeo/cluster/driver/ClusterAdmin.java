@@ -108,15 +108,11 @@ public final class ClusterAdmin {
   }
 
   /// The UUID in the names of the cluster's certificate authorities.
-  ///
-  /// @throws StorageException if the credentials cannot be read
   public String authorityUuid() throws StorageException {
     return masters.withClient("read the credentials", client -> client.credentials().clusterUuid());
   }
 
   /// Returns a new certificate for an NBD client and the CA's, in PEM format.
-  ///
-  /// @throws StorageException if the leader is unreachable or rejects the request
   public String issue(JoinRequest.IssueNbdClientCertificate request) throws StorageException {
     return masters
         .withClient("issue a client certificate", client -> client.call(request))
@@ -236,8 +232,6 @@ public final class ClusterAdmin {
   }
 
   /// Lists the nodes whose certificates have expired and that await approval.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public List<PendingRenewal> pendingRenewals() throws StorageException {
     return masters
         .call("list the pending renewals", new ClusterAdminRequest.ListPendingRenewals())
@@ -245,8 +239,6 @@ public final class ClusterAdmin {
   }
 
   /// Approves and returns the given renewals. The nodes fetch their certificates within seconds.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public List<PendingRenewal> approve(List<PendingRenewal> renewals) throws StorageException {
     masters.call(
         "approve the renewals",
@@ -256,15 +248,11 @@ public final class ClusterAdmin {
   }
 
   /// Returns the leader's time.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public ClusterTime time() throws StorageException {
     return masters.call("read the leader's clock", new ClusterAdminRequest.GetTime());
   }
 
   /// Trusts the leader's clock, which must show about `wall`, and returns its time.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public ClusterTime acceptClock(Instant wall) throws StorageException {
     masters.call("accept the leader's clock", new ClusterAdminRequest.AcceptClock(wall));
     return time();
@@ -274,7 +262,6 @@ public final class ClusterAdmin {
   ///
   /// @param address its request address, `host:port`
   /// @param raftAddress its Raft address
-  /// @throws StorageException if the leader is unreachable or rejects the change
   public NodeView addMaster(String node, String address, String raftAddress)
       throws StorageException {
     masters.call(
@@ -368,16 +355,12 @@ public final class ClusterAdmin {
   @FunctionalInterface
   public interface FileTask<T> {
     /// Runs the task.
-    ///
-    /// @throws IOException if an I/O operation fails
-    /// @throws StorageException if the task is rejected or fails
     T run(ClusterFileStore files) throws IOException;
   }
 
   /// Runs a file task that connects directly to the datanodes.
   ///
   /// @param action the action, for error messages: `upload a.txt`
-  /// @throws StorageException if a cluster request fails
   /// @throws IOException only for failures outside the cluster
   public <T> T withFiles(String action, FileTask<T> work) throws IOException {
     try (var files = masters.withClient(action, ClusterFileStore::open)) {
@@ -402,8 +385,6 @@ public final class ClusterAdmin {
   }
 
   /// Creates a backup; see [ClusterBackupLocation#create].
-  ///
-  /// @throws StorageException if the cluster cannot be read or the backup cannot be written
   public ClusterBackupSummary backUp(
       ClusterBackupLocation location, ClusterBackupKind kind, ProgressMonitor progress)
       throws StorageException {
@@ -429,8 +410,6 @@ public final class ClusterAdmin {
   }
 
   /// Recovers files; see [ClusterFileRecovery#run].
-  ///
-  /// @throws StorageException if the recovery fails
   public ClusterFileRecovery.Result recoverFiles(
       ClusterFileRecovery.Options options, ProgressMonitor progress) throws StorageException {
     return masters.withClient(
@@ -438,16 +417,12 @@ public final class ClusterAdmin {
   }
 
   /// Discards orphan extents and returns the updated report; see [ClusterAdminRequest.Discard].
-  ///
-  /// @throws StorageException if the leader is unreachable or rejects the request
   public MasterRestoreReport discard(String orphanId) throws StorageException {
     masters.call("discard the orphan extents", new ClusterAdminRequest.Discard(orphanId));
     return restore(List.of());
   }
 
   /// Ends the pause of expiry after a restore, and returns the updated report.
-  ///
-  /// @throws StorageException if the leader is unreachable or rejects the request
   public MasterRestoreReport resumeExpiry() throws StorageException {
     masters.call("resume expiry", new ClusterAdminRequest.ResumeExpiry());
     return restore(List.of());

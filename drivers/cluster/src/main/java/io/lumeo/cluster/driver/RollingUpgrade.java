@@ -40,8 +40,6 @@ public final class RollingUpgrade {
   @FunctionalInterface
   public interface NodeRestarter {
     /// Restarts the node.
-    ///
-    /// @throws StorageException if the restart fails
     void restart(UpgradeStep step) throws StorageException;
   }
 

@@ -35,8 +35,6 @@ public record BootReferenceFinder(CommandResultCache cache) {
   private static final Pattern LINE = Pattern.compile("([^:]+):\\s*+([^#].*)");
 
   /// Returns the references that match more than one volume at boot, by volume uuid.
-  ///
-  /// @throws StorageException if a command cannot be run
   public Map<String, String> findAmbiguous(LvmHostState state) throws StorageException {
     var found = new HashMap<String, String>();
     for (var group : state.report().groups()) {
@@ -72,8 +70,6 @@ public record BootReferenceFinder(CommandResultCache cache) {
 
   /// Returns a reference such as `LABEL=data in /etc/fstab`; empty if there is none or the volume
   /// is unreadable.
-  ///
-  /// @throws StorageException if a command cannot be run
   public Optional<String> find(LogicalVolumeRow volume) throws StorageException {
     var device = volume.path();
     if (device == null || !VolumeContentReader.canBeProbed(volume)) {

@@ -22,8 +22,6 @@ public record DiskContentType(
   private static final String PROTECTIVE_MBR = "PMBR";
 
   /// Returns one entry per partition, or a single entry for an unpartitioned device.
-  ///
-  /// @throws StorageException if the device cannot be probed
   public static List<DiskContentType> of(
       HostCommandRunner host, String device, BlkidResult whole, boolean writable)
       throws StorageException {

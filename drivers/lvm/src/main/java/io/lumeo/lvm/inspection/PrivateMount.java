@@ -52,7 +52,6 @@ public final class PrivateMount implements AutoCloseable {
   /// Creates a mount point on a host.
   ///
   /// @param directory a dedicated directory; created here and removed by [#close]
-  /// @throws StorageException if the directory cannot be created
   public static PrivateMount open(HostCommandRunner host, Path directory) throws StorageException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     return new PrivateMount(host, directory);

@@ -153,15 +153,11 @@ public record BlkidResult(Map<String, String> values, boolean ambivalent) {
 
   /// Probes one device. `blkid` reports a missing or unopenable device as blank, so callers must
   /// check first.
-  ///
-  /// @throws StorageException if `blkid` fails
   public static BlkidResult probe(HostCommandRunner host, String device) throws StorageException {
     return run(host, command(List.of(device)), device);
   }
 
   /// Probes a range of one device.
-  ///
-  /// @throws StorageException if `blkid` fails
   public static BlkidResult probeRange(
       HostCommandRunner host, String device, long offsetBytes, long sizeBytes)
       throws StorageException {

@@ -54,15 +54,11 @@ public final class CommandResultCache {
   }
 
   /// The cached or fresh result, whatever its exit status. Only successes are cached.
-  ///
-  /// @throws StorageException if the command cannot be run
   public CommandResult run(HostCommand command) throws StorageException {
     return run(command, CommandResult::succeeded);
   }
 
   /// Returns the cached or fresh result, caching only results that match the predicate.
-  ///
-  /// @throws StorageException if the command cannot be run
   public CommandResult run(HostCommand command, Predicate<CommandResult> cacheable)
       throws StorageException {
     var current = entries.get();

@@ -16,8 +16,6 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
   /// Reads the device names from LVM.
-  ///
-  /// @throws StorageException if `pvs` cannot be run
   public static DeviceNameResolver read(HostCommandRunner host) throws StorageException {
     // If device numbers are requested too, LVM lists only physical volumes.
     var listed =
@@ -36,8 +34,6 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
   }
 
   /// Translates paths to LVM's names, keeping those that LVM does not know.
-  ///
-  /// @throws StorageException if `stat` cannot be run
   public List<String> resolve(List<String> paths) throws StorageException {
     if (names.isEmpty() || names.containsAll(paths)) {
       return paths;

@@ -27,7 +27,6 @@ public record DmStatusReader(HostCommandRunner host) {
   /// derived from volume names; uuids are queried only if a name is missing, as after a rename.
   ///
   /// @param report a current or earlier report
-  /// @throws StorageException if `dmsetup` fails
   public Map<String, DmTargetStatus> read(LvmReport report) throws StorageException {
     var names = new HashMap<String, DeviceMapperUuid>();
     var active =

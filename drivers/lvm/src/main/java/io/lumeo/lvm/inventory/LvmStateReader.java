@@ -51,15 +51,11 @@ public final class LvmStateReader {
 
   /// Reads LVM's report, kernel status, mounts and each volume's content. Settings may come from
   /// the cache.
-  ///
-  /// @throws StorageException if the host cannot be queried
   public LvmHostState read() throws StorageException {
     return read(false);
   }
 
   /// Reads the state in full detail, bypassing the cache.
-  ///
-  /// @throws StorageException if the host cannot be queried
   public LvmHostState readInDetail() throws StorageException {
     cache.invalidate();
     return read(true);
@@ -112,8 +108,6 @@ public final class LvmStateReader {
 
   /// Reads what planning needs: the report, the contents of these volumes only, and, if there are
   /// thin pools, the kernel status, which alone shows their health.
-  ///
-  /// @throws StorageException if the host cannot be queried
   public LvmHostState read(Set<String> volumes) throws StorageException {
     var state =
         prefetch(volumes.isEmpty() ? List.of() : List.of(MountTable.COMMAND)).readSelected(volumes);
@@ -121,8 +115,6 @@ public final class LvmStateReader {
   }
 
   /// Reads the state for planning, without probing any content.
-  ///
-  /// @throws StorageException if the host cannot be queried
   public LvmHostState readOutline() throws StorageException {
     return read(Set.of());
   }
@@ -141,15 +133,11 @@ public final class LvmStateReader {
   }
 
   /// Rereads only LVM's report and the contents of these volumes.
-  ///
-  /// @throws StorageException if the host cannot be queried
   public LvmHostState refresh(LvmHostState before, Set<String> volumes) throws StorageException {
     return probed(before, clock.instant(), report(), volumes);
   }
 
   /// Rereads only the contents of these volumes.
-  ///
-  /// @throws StorageException if the volumes cannot be probed
   public LvmHostState withContents(LvmHostState before, Set<String> volumes)
       throws StorageException {
     return probed(before, before.takenAt(), before.report(), volumes);
@@ -167,7 +155,6 @@ public final class LvmStateReader {
   /// for every few seconds. Group allocation is left out: it changes only with LVM's metadata.
   ///
   /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
-  /// @throws StorageException if `dmsetup` fails
   public List<UsageSample> usage(LvmHostState known) throws StorageException {
     var statuses =
         new DmStatusReader(host.prefetch(List.of(DmStatusReader.COMMAND))).read(known.report());

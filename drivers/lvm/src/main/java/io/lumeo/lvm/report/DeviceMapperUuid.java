@@ -30,8 +30,6 @@ public record DeviceMapperUuid(String volume, String layer) {
   }
 
   /// Runs a [#listing] and returns LVM's devices, keyed by their other fields joined with colons.
-  ///
-  /// @throws StorageException if `dmsetup` fails
   public static Map<String, DeviceMapperUuid> list(HostCommandRunner host, HostCommand listing)
       throws StorageException {
     var devices = new HashMap<String, DeviceMapperUuid>();

@@ -44,8 +44,6 @@ public record MappingDeviceTracker(
   }
 
   /// Opens extents of a volume as one device, activating the volume if needed.
-  ///
-  /// @throws StorageException if the marker, the activation or the mapping fails
   public VolumeRangeChannel open(
       PlanId id,
       String device,
@@ -160,15 +158,11 @@ public record MappingDeviceTracker(
   }
 
   /// Whether there may be leftovers.
-  ///
-  /// @throws StorageException if the marker directory cannot be read
   public boolean hasMarkers() throws StorageException {
     return !listMarkers().isEmpty();
   }
 
   /// Removes the devices left by killed processes.
-  ///
-  /// @throws StorageException if the markers cannot be accessed or the host is unreachable
   public void releaseLeftovers() throws StorageException {
     for (var name : listMarkers()) {
       releaseIfUnlocked(name);

@@ -49,8 +49,6 @@ public record MetadataSnapshotManager(
 
   /// Releases reservations that killed processes left in active pools. One that cannot be released
   /// now stays marked.
-  ///
-  /// @throws StorageException if the host is unreachable or a marker cannot be removed
   public void releaseLeftovers(LvmHostState state) throws StorageException {
     for (var pool : state.report().thinPools().toList()) {
       if (pool.active() && isMarked(pool.uuid())) {

@@ -66,8 +66,6 @@ public record ThinDeltaReader(
 
   /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool
   /// cannot reserve a metadata snapshot.
-  ///
-  /// @throws StorageException if the volume cannot be replicated or `thin_dump` fails
   public List<VolumeRange> inherited(LvmPlanContext context, String snapshot)
       throws StorageException {
     var volume = context.volume(snapshot);
@@ -86,8 +84,6 @@ public record ThinDeltaReader(
   }
 
   /// Visits the mappings of a thin volume that overlap a range.
-  ///
-  /// @throws StorageException if the volume cannot be replicated or `thin_dump` fails
   public void mappings(
       LvmPlanContext context, String uuid, VolumeRange range, Consumer<MappedRange> visitor)
       throws StorageException {

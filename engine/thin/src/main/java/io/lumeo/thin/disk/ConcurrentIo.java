@@ -13,8 +13,6 @@ public final class ConcurrentIo {
   @FunctionalInterface
   public interface Transfer {
     /// Transfers the data.
-    ///
-    /// @throws IOException if the device fails
     void run() throws IOException;
   }
 

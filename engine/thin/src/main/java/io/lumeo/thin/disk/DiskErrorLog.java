@@ -58,8 +58,6 @@ public final class DiskErrorLog implements Closeable {
   }
 
   /// Loads the log; a missing file yields an empty one.
-  ///
-  /// @throws IOException if the file is unreadable or invalid
   public static DiskErrorLog open(Path file, long blockBytes) throws IOException {
     var log = new DiskErrorLog(file, blockBytes);
     if (Files.exists(file)) {
@@ -105,8 +103,6 @@ public final class DiskErrorLog implements Closeable {
   }
 
   /// Resets the counts, and forgets the failures that caused no permanent data loss.
-  ///
-  /// @throws IOException if the file cannot be written
   public synchronized void clear() throws IOException {
     counts = DiskErrorCounts.NONE;
     remove(0, Long.MAX_VALUE, BadRange.State.FAILED::equals);
@@ -114,8 +110,6 @@ public final class DiskErrorLog implements Closeable {
   }
 
   /// Declares the present content of a range good. Durable on return if it had been lost.
-  ///
-  /// @throws IOException if the file cannot be written
   public synchronized void markGood(long begin, long end) throws IOException {
     boolean wasLost = isLost(begin, end);
     remove(begin, end, _ -> true);

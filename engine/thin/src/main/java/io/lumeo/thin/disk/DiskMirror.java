@@ -50,7 +50,6 @@ public final class DiskMirror implements BlockDevice {
   /// @param buffer of two regions, in an arena that is closed [after abandoned
   ///   calls][MirrorTarget#afterAbandonedCalls]
   /// @return the bytes that are unreadable, which are recorded in the disk's error log
-  /// @throws IOException if the target has failed
   public long copy(long offset, long lengthBytes, MemorySegment buffer) throws IOException {
     guard.requireHealthy();
     matchSize();
@@ -63,7 +62,6 @@ public final class DiskMirror implements BlockDevice {
   /// than the damage.
   ///
   /// @param buffer as for [#copy]
-  /// @throws IOException if the target has failed
   public void retry(long offset, long lengthBytes, MemorySegment buffer) throws IOException {
     copyPages(offset, lengthBytes, buffer, false);
   }
@@ -83,8 +81,6 @@ public final class DiskMirror implements BlockDevice {
 
   /// Makes the copy durable. From now on every flush goes to both devices, so that either can
   /// become the pool's.
-  ///
-  /// @throws IOException if the target has failed
   public void sync() throws IOException {
     guard.requireHealthy();
     guard.run(Deadline.BULK, target::flush); // so that no client waits for the backlog

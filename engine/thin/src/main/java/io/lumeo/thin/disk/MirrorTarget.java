@@ -76,8 +76,6 @@ public final class MirrorTarget {
   @FunctionalInterface
   public interface TargetAction {
     /// Does the I/O.
-    ///
-    /// @throws IOException if it fails
     void run() throws IOException;
   }
 
@@ -85,8 +83,6 @@ public final class MirrorTarget {
   @FunctionalInterface
   public interface TargetQuery<T> {
     /// Does the I/O, and returns its result.
-    ///
-    /// @throws IOException if it fails
     T run() throws IOException;
   }
 
@@ -97,8 +93,6 @@ public final class MirrorTarget {
     Ticker SYSTEM = MirrorTarget::awaitTick;
 
     /// Returns when the call has ended, or after a tenth of a second.
-    ///
-    /// @throws InterruptedException if the thread is interrupted
     void await(Future<?> call) throws InterruptedException;
   }
 
@@ -124,7 +118,6 @@ public final class MirrorTarget {
   ///
   /// @throws StorageException.Unavailable if the target does not answer, or an abandoned call on
   ///   its directory is still running, which could damage a new copy
-  /// @throws IOException if the query fails
   public <T> T query(Deadline deadline, TargetQuery<T> query) throws IOException {
     if (isUnresponsive || (!isRequired && abandonedCalls().findAny().isPresent())) {
       throw unresponsive();

@@ -189,8 +189,6 @@ public final class PoolMetadata {
   }
 
   /// Returns whether the first block has any non-zero byte.
-  ///
-  /// @throws IOException if the device cannot be read
   public static boolean isFormatted(BlockDevice device) throws IOException {
     var block = MemorySegment.ofArray(new byte[Superblock.BLOCK_BYTES]);
     if (device.sizeBytes() >= block.byteSize()) {
@@ -200,8 +198,6 @@ public final class PoolMetadata {
   }
 
   /// Clears the needs-check flag and rebuilds the space map hints.
-  ///
-  /// @throws IOException if the metadata cannot be opened or committed
   public static void clearNeedsCheck(BlockDevice device) throws IOException {
     var metadata = open(device, 1 << 20, true);
     metadata.dataMap.rebuildHints();
@@ -373,8 +369,6 @@ public final class PoolMetadata {
   }
 
   /// Returns the number of referenced data blocks in `[begin, end)`.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public long usedDataBlocks(long begin, long end) throws IOException {
     return dataMap.allocatedCount(begin, end);
   }
@@ -429,8 +423,6 @@ public final class PoolMetadata {
   }
 
   /// Returns whether the device exists.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean exists(ThinDeviceId id) throws IOException {
     return states.containsKey(id)
         || details.get(
@@ -508,8 +500,6 @@ public final class PoolMetadata {
   }
 
   /// Takes over a device that was open before an abort: resets it to this commit, or marks it lost.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public void adopt(ThinDeviceState state) throws IOException {
     if (exists(state.id)) {
       state.reset(device(state.id));
@@ -520,8 +510,6 @@ public final class PoolMetadata {
   }
 
   /// Visits all devices in ascending order of id.
-  ///
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDevice(DeviceVisitor visitor) throws IOException {
     details.forEach(
         detailsRoot,
@@ -678,8 +666,6 @@ public final class PoolMetadata {
 
   /// Returns the packed mapping of a virtual block, or [BlockMapping#HOLE]. Takes no pool lock: it
   /// reads optimistically, and retries under the device's lock if the tree changed concurrently.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public long lookup(ThinDeviceState state, long virtualBlock) throws IOException {
     long stamp = state.tree.tryOptimisticRead();
     if (stamp != 0) {
@@ -732,8 +718,6 @@ public final class PoolMetadata {
   ///
   /// The caller blocks snapshots of this device, so no count on an exclusive path can rise, and a
   /// stale count causes at worst an unnecessary copy.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean isShared(ThinDeviceState state, long virtualBlock, long mapping)
       throws IOException {
     if (durabilityUnknown) {
@@ -753,15 +737,11 @@ public final class PoolMetadata {
 
   /// Reserves a free data block, in memory only. Returns -1 if none is available before the next
   /// commit.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public long reserveDataBlock() throws IOException {
     return dataMap.reserve();
   }
 
   /// Reserves a given data block. Returns false if it cannot be allocated now.
-  ///
-  /// @throws IOException if the metadata is unreadable or damaged
   public boolean tryReserveDataBlock(long dataBlock) throws IOException {
     return dataMap.tryReserve(dataBlock);
   }
@@ -824,8 +804,6 @@ public final class PoolMetadata {
 
   /// Visits the mappings in `[begin, end)` in order until the visitor stops. Holds the device's
   /// read lock, so the visitor must be quick.
-  ///
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachMapping(ThinDeviceState state, long begin, long end, MappingVisitor visitor)
       throws IOException {
     long stamp = state.tree.readLock();
@@ -849,7 +827,6 @@ public final class PoolMetadata {
   /// no lock; neither device may be written concurrently.
   ///
   /// @param older null for an empty device
-  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDifference(
       @Nullable ThinDeviceState older,
       ThinDeviceState newer,
@@ -870,16 +847,12 @@ public final class PoolMetadata {
 
   /// Returns the next range of at most `maxBlocks` virtual blocks, at or after `begin`, that lies
   /// in the device's unshared leaves; empty if none remain.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public KeyRange exclusiveBlocks(ThinDeviceState state, long begin, long maxBlocks)
       throws IOException {
     return mappings.exclusiveKeys(state.root, begin, maxBlocks);
   }
 
   /// The lowest mapped virtual block, or -1.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public long lowestMapped(ThinDeviceState state) throws IOException {
     long[] found = {-1};
     forEachMapping(
@@ -894,8 +867,6 @@ public final class PoolMetadata {
   }
 
   /// The highest mapped virtual block, or -1.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public long highestMapped(ThinDeviceState state) throws IOException {
     long stamp = state.tree.readLock();
     try {
@@ -906,8 +877,6 @@ public final class PoolMetadata {
   }
 
   /// Adds a device to the set whose exclusive data blocks `counter` counts.
-  ///
-  /// @throws IOException if a metadata block is unreadable or damaged
   public void countExclusive(ThinDeviceState state, ExclusiveBlockCounter counter)
       throws IOException {
     long stamp = state.tree.readLock();
@@ -1003,8 +972,6 @@ public final class PoolMetadata {
   }
 
   /// Creates the shutdown record after the final commit to `device`.
-  ///
-  /// @throws IOException if the device cannot be read
   public PoolShutdownRecord shutdownRecord(BlockDevice device) throws IOException {
     var free = new ArrayList<Long>();
     for (long block = 1;

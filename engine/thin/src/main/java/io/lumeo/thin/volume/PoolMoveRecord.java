@@ -30,8 +30,6 @@ public record PoolMoveRecord(String id, Path source, Path target) {
   private static final int MAX_BYTES = 1 << 16;
 
   /// The last move from or to a directory, whether or not it was committed.
-  ///
-  /// @throws IOException if the record is unreadable
   public static Optional<PoolMoveRecord> in(Path directory) throws IOException {
     try (var trusted = TrustedDirectory.open(directory)) {
       var fields = new Properties();
@@ -58,8 +56,6 @@ public record PoolMoveRecord(String id, Path source, Path target) {
 
   /// Whether the move is committed, but its source still has the same pool, because its disk
   /// rejected writes.
-  ///
-  /// @throws IOException if a catalog is unreadable
   public boolean hasOutdatedSource() throws IOException {
     try (var old = VolumeCatalog.open(PoolFiles.in(source).catalog());
         var moved = VolumeCatalog.open(PoolFiles.in(target).catalog())) {

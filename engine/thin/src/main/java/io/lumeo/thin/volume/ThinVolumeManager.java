@@ -382,7 +382,6 @@ public final class ThinVolumeManager implements Closeable {
   /// takes effect at the next open.
   ///
   /// @throws StorageException.ReadOnly if the pool was opened read-only and another option changes
-  /// @throws IOException if the catalog cannot be written, or the space cannot be reserved
   public void setOptions(PoolOptions options) throws IOException {
     optionsLock.lock();
     try {
@@ -444,8 +443,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Measures the file system under the data file; empty for a block device.
-  ///
-  /// @throws IOException if the file cannot be examined
   public Optional<BlockDevice.HostSpace> dataHostSpace() throws IOException {
     return dataFile.hostSpace();
   }
@@ -456,8 +453,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Measures the file system under the metadata file; empty for a block device.
-  ///
-  /// @throws IOException if the file cannot be examined
   public Optional<BlockDevice.HostSpace> metadataHostSpace() throws IOException {
     return metadataFile.hostSpace();
   }
@@ -485,8 +480,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Commits and returns the kernel's status line.
-  ///
-  /// @throws IOException if the commit fails
   public String statusLine() throws IOException {
     return pool.statusLine();
   }
@@ -529,7 +522,6 @@ public final class ThinVolumeManager implements Closeable {
   /// becomes a clone with its origin's size.
   ///
   /// @throws StorageException.InvalidArgument if the message is invalid
-  /// @throws IOException if the operation fails
   public void message(String message) throws IOException {
     creator.message(message);
   }
@@ -584,8 +576,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Makes everything written so far durable.
-  ///
-  /// @throws IOException if the commit fails
   public void flush() throws IOException {
     pool.commit();
   }

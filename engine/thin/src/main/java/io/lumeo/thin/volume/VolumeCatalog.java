@@ -582,8 +582,6 @@ public final class VolumeCatalog implements Closeable {
   }
 
   /// Adds lost ranges to a volume. A device without an entry cannot have any.
-  ///
-  /// @throws IOException if the file cannot be written
   public void recordLosses(ThinDeviceId id, List<LostRange> added) throws IOException {
     var entry = entries.get(id);
     if (entry != null) {
@@ -868,8 +866,6 @@ public final class VolumeCatalog implements Closeable {
   }
 
   /// Syncs the directory that contains `file`.
-  ///
-  /// @throws IOException if the directory cannot be opened or synced
   public static void syncDirectory(Path file) throws IOException {
     try (var directory =
         FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {

@@ -71,7 +71,6 @@ public final class VolumeDamageManager {
   /// Writes those blocks of the data that are still [lost][LostRange] and unmapped.
   ///
   /// @param offset a multiple of the data block size
-  /// @throws IOException if the pool cannot be written
   public void refill(ThinDeviceId id, long offset, byte[] data) throws IOException {
     if (offset % blockBytes != 0) {
       throw new StorageException.InvalidArgument(
@@ -101,7 +100,6 @@ public final class VolumeDamageManager {
   /// Declares the present content of the bytes `[begin, end)` of a volume valid. Durable on return.
   ///
   /// @param includesUnreadable false to resolve only the lost mappings
-  /// @throws IOException if the pool cannot be written
   public void resolve(ThinDeviceId id, long begin, long end, boolean includesUnreadable)
       throws IOException {
     pool.commit();

@@ -137,8 +137,6 @@ public final class NbdClient implements BlockDevice {
   }
 
   /// Lists a server's exports.
-  ///
-  /// @throws IOException if the connection or the handshake fails
   public static List<NbdExportInfo> list(SocketAddress address) throws IOException {
     try (var channel = open(address)) {
       return NbdClientHandshake.list(channel);
@@ -181,8 +179,6 @@ public final class NbdClient implements BlockDevice {
   }
 
   /// Returns the server's user from the Unix socket's peer credentials; empty over TCP.
-  ///
-  /// @throws IOException if the credentials cannot be read
   public Optional<UserPrincipal> serverUser() throws IOException {
     return address instanceof InetSocketAddress
         ? Optional.empty()

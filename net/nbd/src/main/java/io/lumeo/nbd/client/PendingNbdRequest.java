@@ -74,8 +74,6 @@ final class PendingNbdRequest {
   }
 
   /// Waits uninterruptibly for the reply.
-  ///
-  /// @throws IOException if the server returns an error or the connection fails
   void await() throws IOException {
     boolean interrupted = false;
     while (true) {

@@ -35,15 +35,11 @@ public final class NbdChannel implements Closeable {
   }
 
   /// Reads at least one byte and returns the count, or -1 at the end of the stream.
-  ///
-  /// @throws IOException if the connection has failed
   public int read(ByteBuffer target) throws IOException {
     return tls == null ? socket.read(target) : tls.read(target);
   }
 
   /// Writes some of the remaining bytes. The last buffer must not be empty.
-  ///
-  /// @throws IOException if the connection has failed
   public void write(ByteBuffer... sources) throws IOException {
     if (tls != null) {
       tls.write(sources);
@@ -55,8 +51,6 @@ public final class NbdChannel implements Closeable {
   }
 
   /// Tells a TLS peer that the stream is complete. It counts as a write, and may block like one.
-  ///
-  /// @throws IOException if the connection has failed
   public void finishOutput() throws IOException {
     if (tls != null) {
       tls.closeOutbound();

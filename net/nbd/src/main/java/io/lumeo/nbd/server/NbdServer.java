@@ -221,8 +221,6 @@ public final class NbdServer implements Closeable {
 
   /// Creates each [shared][Builder#listenShared] socket again whose file has been deleted, as by a
   /// cleaner of temporary files. Clients stay connected. Do not call it during [#moveSocket].
-  ///
-  /// @throws IOException if a socket cannot be created
   public void restoreSockets() throws IOException {
     for (var lost : List.copyOf(listeners)) {
       if (lost.hasLostFile()) {

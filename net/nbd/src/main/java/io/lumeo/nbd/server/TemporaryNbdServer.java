@@ -36,7 +36,6 @@ public final class TemporaryNbdServer implements Closeable {
   /// Starts the server.
   ///
   /// @param device closed by the caller, after the server
-  /// @throws IOException if the socket or its directory cannot be created
   public static TemporaryNbdServer start(BlockDevice device) throws IOException {
     // Mode 0700, and a path that is short enough for a socket.
     var parent = parentDirectory(System.getenv("RUNTIME_DIRECTORY"));
@@ -51,8 +50,6 @@ public final class TemporaryNbdServer implements Closeable {
   }
 
   /// Starts the server on a given socket; null for a temporary one.
-  ///
-  /// @throws IOException if the socket cannot be created
   public static TemporaryNbdServer start(BlockDevice device, @Nullable Path socket)
       throws IOException {
     return socket == null

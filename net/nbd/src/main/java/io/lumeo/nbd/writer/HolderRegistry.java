@@ -60,7 +60,6 @@ public final class HolderRegistry implements AutoCloseable {
   /// Registers a connection that enters the transmission phase.
   ///
   /// @param isGuest whether it gets a guest's entry
-  /// @throws IOException if the store is unreachable
   public HolderConnection connect(
       NbdExport export, NbdExportName name, boolean isGuest, NbdPeer peer) throws IOException {
     var uuid = export.contentId().orElseThrow().uuid();
@@ -107,8 +106,6 @@ public final class HolderRegistry implements AutoCloseable {
   }
 
   /// Removes one of a peer's attachments, if it exists.
-  ///
-  /// @throws IOException if the store is unreachable
   public void release(String uuid, String id, NbdPeer peer) throws IOException {
     apply(uuid, holders -> holders.release(it -> it.id().equals(id) && peer.owns(it)));
   }
@@ -122,8 +119,6 @@ public final class HolderRegistry implements AutoCloseable {
   }
 
   /// Answers the request to one of a peer's attachments.
-  ///
-  /// @throws IOException if the store is unreachable
   public void answer(String uuid, String id, NbdPeer peer, RequestState step) throws IOException {
     apply(
         uuid,

@@ -26,8 +26,6 @@ public record OidcClientConfig(
   @FunctionalInterface
   public interface SecretSupplier {
     /// Reads the secret.
-    ///
-    /// @throws IOException if it cannot be read
     String read() throws IOException;
   }
 }

@@ -55,8 +55,6 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
   }
 
   /// Updates the tags for one repository.
-  ///
-  /// @throws StorageException if the repository cannot be read, or a tag cannot be changed
   public void update(RepositorySession session, BackupListing listing) throws StorageException {
     var catalog = session.catalog().read();
     var id = session.id();
@@ -117,8 +115,6 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
 
   /// Removes the tags of manual backups that have [vanished][#hasVanished], and restores those
   /// whose disk is back.
-  ///
-  /// @throws StorageException if a tag cannot be changed
   public void updateVanished(BackupCatalog catalog, Inventory inventory) throws StorageException {
     for (var last : catalog.read().lastBackups()) {
       var volume =

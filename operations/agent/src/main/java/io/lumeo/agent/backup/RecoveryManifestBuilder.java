@@ -39,7 +39,6 @@ public record RecoveryManifestBuilder(
   /// @param backedUp the UUID of the volume in the backup. Only its options are read, since each
   ///   costs a request
   /// @param repository the address that the backup goes to
-  /// @throws StorageException if the system or a file cannot be read
   public RecoveryManifest build(
       Inventory inventory, String backedUp, String repository, BackupCatalog.Contents catalog)
       throws StorageException {

@@ -44,7 +44,6 @@ public final class RepositorySession implements AutoCloseable {
   /// Opens the store.
   ///
   /// @param includeDeleted whether to read the deleted objects of a versioned bucket
-  /// @throws StorageException if the address is invalid or a secret is unreadable
   public RepositorySession(
       RepositorySettings settings,
       boolean includeDeleted,
@@ -152,15 +151,11 @@ public final class RepositorySession implements AutoCloseable {
   }
 
   /// Accepts the repository that is at the address now.
-  ///
-  /// @throws StorageException if it cannot be opened
   public void trust() throws StorageException {
     catalog.remember(store.name(), id());
   }
 
   /// The repository's [ID][BackupCatalog#idOf].
-  ///
-  /// @throws StorageException if it cannot be opened
   public String id() throws StorageException {
     if (id == null) {
       var name = repository().name();
@@ -174,8 +169,6 @@ public final class RepositorySession implements AutoCloseable {
   }
 
   /// Lists the backups of all installations.
-  ///
-  /// @throws StorageException if the repository cannot be opened
   public BackupListing list() throws StorageException {
     return BackupListing.read(repository());
   }
@@ -193,8 +186,6 @@ public final class RepositorySession implements AutoCloseable {
   }
 
   /// Records the result of verifying these backups, and marks all others that share their damage.
-  ///
-  /// @throws StorageException if the catalog cannot be read
   public void recordVerification(
       Collection<VolumeBackup> backups,
       VerificationReport report,

@@ -31,16 +31,12 @@ public record ScrubRun(
     SecretReader secrets,
     InstantSource clock) {
   /// The configured repositories, and the others to which the host's volumes were backed up.
-  ///
-  /// @throws StorageException if the catalog or the host cannot be read
   public List<RepositorySettings> repositories(List<RepositorySettings> configured)
       throws StorageException {
     return repositories(configured, catalog, host.system().basicInventory());
   }
 
   /// As [#repositories(List)], for an inventory.
-  ///
-  /// @throws StorageException if the catalog cannot be read
   public static List<RepositorySettings> repositories(
       List<RepositorySettings> configured, BackupCatalog catalog, Inventory inventory)
       throws StorageException {
@@ -57,7 +53,6 @@ public record ScrubRun(
   ///
   /// @param readLimit in bytes per second
   /// @throws StorageException if the pool does not support the mode or is inaccessible
-  /// @throws IOException if the audit log cannot be written
   public ScrubReport scrub(
       Pool pool,
       List<RepositorySettings> repositories,

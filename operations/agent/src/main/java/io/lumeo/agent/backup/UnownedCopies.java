@@ -55,8 +55,6 @@ public record UnownedCopies(String policy, ManagedHost host, List<Volume> copies
   }
 
   /// Assigns the replicated snapshots to this installation.
-  ///
-  /// @throws StorageException if a tag cannot be changed
   public void adopt(SnapshotCopier.ChangeApplier applier) throws StorageException {
     for (var copy : copies) {
       var own = InstallationId.of(host).orElseThrow().id();

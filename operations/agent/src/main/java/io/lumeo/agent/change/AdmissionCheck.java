@@ -9,8 +9,6 @@ import io.lumeo.storage.plan.Change;
 public interface AdmissionCheck {
 
   /// Checks a change before it is planned.
-  ///
-  /// @throws StorageException if the system cannot be queried
   Verdict check(StorageSystem system, Change change) throws StorageException;
 
   /// The result of an admission check.

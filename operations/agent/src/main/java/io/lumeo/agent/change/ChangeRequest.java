@@ -26,8 +26,8 @@ public final class ChangeRequest {
   public interface ChangeFactory {
     /// Builds the change.
     ///
-    /// @throws StorageException if it cannot be built from this inventory
-    /// @throws IOException if other input cannot be read
+    /// @throws IOException if it cannot be built from this inventory, or if other input cannot be
+    ///   read
     Change of(Inventory inventory) throws IOException;
   }
 
@@ -38,7 +38,6 @@ public final class ChangeRequest {
     ///
     /// @return whether a user approved this exact plan, which disables replanning
     /// @throws StorageException to reject the plan
-    /// @throws IOException if the confirmation cannot be obtained
     boolean confirm(PlanView plan) throws IOException;
   }
 

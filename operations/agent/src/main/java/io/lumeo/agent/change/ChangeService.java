@@ -60,8 +60,6 @@ public final class ChangeService {
   @FunctionalInterface
   public interface RecorderSource {
     /// Opens the recorder.
-    ///
-    /// @throws IOException if the audit log cannot be opened
     OpenRecorder open() throws IOException;
 
     /// Whether another component records the next change of a system.
@@ -154,9 +152,8 @@ public final class ChangeService {
   /// Applies a change and throws on failure. Since the caller sees errors, only applied plans and
   /// admission rejections are recorded, under a verb derived from the change.
   ///
-  /// @throws StorageException if the change fails or cannot be recorded: `Refused` before,
-  ///   `PartiallyApplied` afterwards
-  /// @throws IOException only from the request's change factory or confirmation
+  /// @throws IOException if the change fails or cannot be recorded: `Refused` before,
+  ///   `PartiallyApplied` afterwards, or only from the request's change factory or confirmation
   public ChangeResult change(ChangeRequest request) throws IOException {
     try (var lock = new ReplanLock(request.system)) {
       return change(request, lock);
@@ -219,8 +216,6 @@ public final class ChangeService {
 
   /// Applies a fixed change without confirmation. A change of internal tags is recorded as
   /// bookkeeping. Not for a dry run.
-  ///
-  /// @throws StorageException if the change fails or cannot be recorded
   public PlanOutcome change(StorageSystem system, ChangeAuthor author, Change change)
       throws StorageException {
     var request = new ChangeRequest(system, author, change);
@@ -295,15 +290,11 @@ public final class ChangeService {
   }
 
   /// Records that a rule rejected an action.
-  ///
-  /// @throws IOException if the audit log cannot be written
   public JobActionResult refuse(AuditIntent intent, String reason) throws IOException {
     return recordResult(intent, new JobActionResult.Refused(reason), reason);
   }
 
   /// Records that a run skipped an action that is handled elsewhere.
-  ///
-  /// @throws IOException if the audit log cannot be written
   public JobActionResult skip(AuditIntent intent, String reason) throws IOException {
     return recordResult(
         intent, new JobActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
@@ -313,8 +304,6 @@ public final class ChangeService {
   @FunctionalInterface
   public interface UnplannedChange<T> {
     /// Applies the change.
-    ///
-    /// @throws StorageException if it fails
     T run() throws StorageException;
   }
 
@@ -355,8 +344,6 @@ public final class ChangeService {
   }
 
   /// Finishes an interrupted plan. Not for a dry run.
-  ///
-  /// @throws StorageException if the plan cannot be finished or recorded
   public PlanOutcome finish(
       StorageSystem system,
       ChangeAuthor author,

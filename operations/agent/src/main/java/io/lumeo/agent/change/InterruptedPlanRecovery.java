@@ -44,16 +44,11 @@ public final class InterruptedPlanRecovery {
   /// next time.
   ///
   /// @return whether nothing is left
-  /// @throws StorageException if the host cannot be read
-  /// @throws IOException if it cannot be recorded
   public boolean recover() throws IOException {
     return recover(null) != RecoveryResult.PARTIAL;
   }
 
   /// Recovers using a fresh inventory, if one is given.
-  ///
-  /// @throws StorageException if the host cannot be queried
-  /// @throws IOException if the audit log cannot be written
   public RecoveryResult recover(@Nullable Inventory seen) throws IOException {
     return recoverAll(
         () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
@@ -61,9 +56,6 @@ public final class InterruptedPlanRecovery {
 
   /// Recovers plans on a host that another installation manages. Inspection clones are skipped,
   /// because the locks that distinguish live from abandoned ones are not in this state.
-  ///
-  /// @throws StorageException if the host cannot be queried
-  /// @throws IOException if the audit log cannot be written
   public void recoverAsGuest() throws IOException {
     var _ = recoverAll(this::unfinishedButInspections);
   }

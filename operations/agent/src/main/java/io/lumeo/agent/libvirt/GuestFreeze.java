@@ -61,8 +61,6 @@ public final class GuestFreeze {
   }
 
   /// Waits until the guest is frozen; false if that failed.
-  ///
-  /// @throws InterruptedException if the thread is interrupted
   public boolean awaitFrozen() throws InterruptedException {
     answered.await();
     return output.toString(UTF_8).startsWith("Froze ");
@@ -71,7 +69,6 @@ public final class GuestFreeze {
   /// Thaws the guest, and waits for that even if the thread is interrupted.
   ///
   /// @return an error message, unless the guest was frozen until this call and is now thawed
-  /// @throws IOException if the pipe cannot be closed
   public Optional<String> thaw() throws IOException {
     try (var _ = input.source()) {
       input.sink().close();

@@ -39,8 +39,6 @@ public record LibvirtDomain(CommandRunner commands, String uri, String name) {
   }
 
   /// Runs a `virsh` command on this domain, and returns its output.
-  ///
-  /// @throws StorageException if it fails
   public String virsh(String command, String... options) throws StorageException {
     var arguments = new ArrayList<>(List.of("virsh", "--connect", uri, command, "--domain", name));
     arguments.addAll(List.of(options));

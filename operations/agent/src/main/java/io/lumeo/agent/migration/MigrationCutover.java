@@ -90,8 +90,6 @@ public final class MigrationCutover {
   /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
-  /// @throws StorageException if a precondition fails
-  /// @throws IOException if the audit log cannot be written
   public void validate(boolean mayBeInUse) throws IOException {
     var sourceState = run.readSource();
     var targetState = run.readTarget();
@@ -117,8 +115,6 @@ public final class MigrationCutover {
   /// @throws Busy if the volume is in use, or was written to before the commit
   /// @throws StorageException.Refused if it was written to afterwards, or the new volume is gone
   /// @throws StorageException.Cancelled if cancelled before the volume is fenced
-  /// @throws IOException if the audit log cannot be written
-  /// @throws InterruptedException if the thread is interrupted
   public Result finish(Optional<CommandHook> stop, Duration timeout)
       throws IOException, InterruptedException {
     return run.recorded(

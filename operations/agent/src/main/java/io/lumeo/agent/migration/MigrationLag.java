@@ -21,8 +21,6 @@ public record MigrationLag(
     boolean isFinishing, @Nullable Instant copiedUpTo, @Nullable Long pendingBytes) {
 
   /// Measures the lag without changing anything.
-  ///
-  /// @throws StorageException if a host cannot be queried
   public static MigrationLag of(VolumeMigration migration, ManagedHost source, ManagedHost target)
       throws StorageException {
     var here = source.system().basicInventory();

@@ -58,7 +58,6 @@ public final class MigrationLocks implements AutoCloseable {
   /// one.
   ///
   /// @return empty if the run must be skipped
-  /// @throws StorageException if the lock file cannot be used
   public static Optional<MigrationLocks> forRun(JobRunContext context, ResolvedPolicy policy)
       throws StorageException {
     var own = VolumeMigration.of(policy.settings());
@@ -88,7 +87,6 @@ public final class MigrationLocks implements AutoCloseable {
   /// Tries to acquire one lock for a run, which may have been planned before the migration ended.
   ///
   /// @return empty if the lock is held or the migration has ended
-  /// @throws StorageException if the lock file cannot be used
   public static Optional<MigrationLocks> tryAcquire(
       JobRunContext context, VolumeMigration migration, String name) throws StorageException {
     var taken = new MigrationLocks(context.configuration());

@@ -52,9 +52,6 @@ public record MigrationRun(
     ChangeAuthor author) {
 
   /// Checks that the migration can finish, without changing anything.
-  ///
-  /// @throws StorageException if it cannot
-  /// @throws IOException if the audit log cannot be written
   public void check() throws IOException {
     check(readSource(), readTarget());
   }
@@ -98,8 +95,6 @@ public record MigrationRun(
   }
 
   /// Takes a snapshot, as a run of the policy does.
-  ///
-  /// @throws StorageException if the snapshot cannot be created
   public Volume snapshot() throws StorageException {
     return snapshot(readSource());
   }
@@ -116,7 +111,6 @@ public record MigrationRun(
   ///
   /// @return the last copy, with the total bytes transferred
   /// @throws StorageException if a snapshot or transfer fails
-  /// @throws IOException if the audit log cannot be written
   public SnapshotCopyResult catchUp(ProgressMonitor progress) throws IOException {
     long resumed = 0;
     var here = readSource();
@@ -163,8 +157,6 @@ public record MigrationRun(
   /// @return what stays behind, in sentences
   /// @throws StorageException if a step fails, or the volume is fenced and the target is
   ///   unreachable
-  /// @throws IOException if the audit log cannot be written
-  /// @throws InterruptedException if the thread is interrupted
   public List<String> cancel() throws IOException, InterruptedException {
     return recorded(
         "migration.cancel",

@@ -45,37 +45,25 @@ public record VolumeMigrator(
   /// The dependencies that differ between a command and a server.
   public interface Environment {
     /// Returns an editor for the current configuration.
-    ///
-    /// @throws IOException if the configuration or state cannot be accessed
     PolicyEditor editor() throws IOException;
 
     /// Edits the current configuration and waits until a running agent has loaded it.
     ///
     /// @param verb for the history: `add`
-    /// @throws StorageException if the edit is rejected
-    /// @throws IOException if the configuration or state cannot be accessed
     void edit(String verb, String policy, Edit edit) throws IOException;
 
     /// Checks that [#edit] could write these files.
     ///
     /// @throws StorageException if it could not
-    /// @throws IOException if the configuration or state cannot be accessed
     void checkWritable(List<ConfigSourceFile> sources) throws IOException;
 
     /// Opens a host without contacting it.
-    ///
-    /// @throws StorageException if the host cannot be opened
-    /// @throws IOException if the configuration or state cannot be accessed
     ManagedHost open(Configuration configuration, HostSettings host) throws IOException;
 
     /// The owner's guards of both hosts.
     AdmissionCheck guards(Endpoints endpoints);
 
     /// Runs audited work in the context of the source host.
-    ///
-    /// @throws StorageException if the work fails
-    /// @throws IOException if the configuration or state cannot be accessed
-    /// @throws InterruptedException if the thread is interrupted
     <T> T within(Endpoints endpoints, Work<JobRunContext, T> work)
         throws IOException, InterruptedException;
 
@@ -87,8 +75,6 @@ public record VolumeMigrator(
   @FunctionalInterface
   public interface Edit {
     /// Returns the edited files.
-    ///
-    /// @throws StorageException if the edit is invalid
     List<ConfigSourceFile> of(PolicyEditor editor) throws StorageException;
   }
 
@@ -96,10 +82,6 @@ public record VolumeMigrator(
   @FunctionalInterface
   public interface Work<S, T> {
     /// Runs the work.
-    ///
-    /// @throws StorageException if a storage operation fails
-    /// @throws IOException if the configuration or state cannot be accessed
-    /// @throws InterruptedException if the thread is interrupted
     T with(S open) throws IOException, InterruptedException;
   }
 
@@ -112,7 +94,6 @@ public record VolumeMigrator(
     /// Opens both hosts without contacting them.
     ///
     /// @throws StorageException if a host is unknown or cannot be opened
-    /// @throws IOException if the configuration or state cannot be accessed
     public static Endpoints of(
         Environment environment, Configuration configuration, VolumeMigration migration)
         throws IOException {
@@ -127,8 +108,6 @@ public record VolumeMigrator(
     }
 
     /// Reads the status from both hosts.
-    ///
-    /// @throws StorageException if a host cannot be queried
     public MigrationStatus status() throws StorageException {
       return MigrationStatus.of(migration, MigrationLag.of(migration, source, target));
     }
@@ -149,8 +128,6 @@ public record VolumeMigrator(
   ///
   /// @param names the resolver of the source host, under its configured name
   /// @throws StorageException if the migration could not finish
-  /// @throws IOException if the configuration or state cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
   public Proposal propose(
       VolumeNameResolver names,
       String volume,
@@ -195,27 +172,17 @@ public record VolumeMigrator(
   }
 
   /// Checks that the policy can be added to the configuration.
-  ///
-  /// @throws StorageException if it cannot
-  /// @throws IOException if the configuration or state cannot be accessed
   public void checkAddable(Proposal proposal) throws IOException {
     environment.checkWritable(proposal.addition().of(environment.editor()));
   }
 
   /// Adds the migration's policy to the configuration.
-  ///
-  /// @throws StorageException if the edit is rejected
-  /// @throws IOException if the configuration or state cannot be accessed
   public Endpoints start(Proposal proposal) throws IOException {
     environment.edit("add", proposal.endpoints().migration().id(), proposal.addition());
     return proposal.endpoints();
   }
 
   /// Takes a snapshot for the agent to transfer.
-  ///
-  /// @throws StorageException if the snapshot cannot be created
-  /// @throws IOException if the configuration or state cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
   public void snapshot(Endpoints endpoints) throws IOException, InterruptedException {
     try (var _ = lock(endpoints, List.of(MigrationLocks.ofSnapshots(endpoints.migration())))) {
       var _ = run(endpoints, MigrationRun::snapshot);
@@ -226,8 +193,6 @@ public record VolumeMigrator(
   ///
   /// @return the bytes transferred
   /// @throws StorageException if the snapshot or transfer fails
-  /// @throws IOException if the configuration or state cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
   public long catchUp(Endpoints endpoints) throws IOException, InterruptedException {
     try (var _ = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
       return run(endpoints, run -> run.catchUp(progress)).transferredBytes();
@@ -237,9 +202,6 @@ public record VolumeMigrator(
   /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
-  /// @throws StorageException if a precondition fails
-  /// @throws IOException if the configuration or state cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
   public void validateFinish(Endpoints endpoints, boolean mayBeInUse)
       throws IOException, InterruptedException {
     checkRemovable(endpoints.migration());
@@ -255,8 +217,6 @@ public record VolumeMigrator(
   ///
   /// @param stages receives each stage as it starts
   /// @throws StorageException.PartiallyApplied with the new address, if only the removal failed
-  /// @throws IOException if the configuration or state cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
   public MigrationResult finish(
       Endpoints endpoints,
       Optional<CommandHook> stop,
@@ -289,8 +249,6 @@ public record VolumeMigrator(
   ///
   /// @return messages about objects that remain
   /// @throws StorageException if the cleanup or removal fails
-  /// @throws IOException if the configuration or state cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
   public List<String> cancel(Endpoints endpoints) throws IOException, InterruptedException {
     var migration = endpoints.migration();
     try (var _ = lock(endpoints, List.of(MigrationLocks.ofCancelling(migration)))) {
@@ -308,9 +266,6 @@ public record VolumeMigrator(
   }
 
   /// Checks that the policy can be removed from the configuration.
-  ///
-  /// @throws StorageException if it cannot
-  /// @throws IOException if the configuration or state cannot be accessed
   public void checkRemovable(VolumeMigration migration) throws IOException {
     environment.checkWritable(environment.editor().forceRemove(migration.id()));
   }

@@ -298,7 +298,6 @@ public final class AgentMonitoring implements MonitoringListener {
   ///
   /// @param name of a report of the configuration; empty for a full report
   /// @throws IllegalArgumentException if the configuration has no such report
-  /// @throws IOException if it cannot be written
   public GeneratedReport generateReport(Optional<String> name, Duration period, Instant now)
       throws IOException {
     return reports.generateNow(name, period, now);

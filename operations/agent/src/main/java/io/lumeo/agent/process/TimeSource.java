@@ -25,8 +25,6 @@ public interface TimeSource extends InstantSource {
 
     /// Waits for a wake-up, at most for `atMost`. Returns at once if one came since the last wait,
     /// or `atMost` is not positive.
-    ///
-    /// @throws InterruptedException if the thread is interrupted
     void await(Duration atMost) throws InterruptedException;
   }
 

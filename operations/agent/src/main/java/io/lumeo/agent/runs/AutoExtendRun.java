@@ -100,7 +100,6 @@ public final class AutoExtendRun {
   ///
   /// @param inventory with the latest usage
   /// @throws IOException if something cannot be recorded; it is not done then
-  /// @throws InterruptedException if the thread is interrupted
   public JobRunReport run(Inventory inventory) throws IOException, InterruptedException {
     report = new JobRunReport();
     now = context.now();

@@ -36,7 +36,6 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
   ///
   /// @param inventory the host's inventory, which contains the snapshot
   /// @throws StorageException if the backup fails; the next attempt resumes it
-  /// @throws IOException if the audit log cannot be written
   public SnapshotUploader.UploadResult create(
       ManagedHost host,
       Inventory inventory,

@@ -86,9 +86,6 @@ public final class BackupScheduler {
 
   /// Removes the holds and problems of destinations that are no longer configured, and the tags of
   /// backups that have vanished.
-  ///
-  /// @throws StorageException if a tag cannot be changed
-  /// @throws IOException if the audit log cannot be written
   public void cleanUp(Inventory inventory) throws IOException {
     var policies = context.configuration().policies();
     var all = policies.stream().flatMap(policy -> policy.backups().stream()).toList();
@@ -110,7 +107,6 @@ public final class BackupScheduler {
   ///
   /// @param inventory a recent inventory of the host
   /// @return when more is due
-  /// @throws IOException if the audit log cannot be written
   public Instant round(String address, Inventory inventory) throws IOException {
     var policies = context.configuration().policies();
     var times = new ArrayList<>(List.of(Instant.MAX));

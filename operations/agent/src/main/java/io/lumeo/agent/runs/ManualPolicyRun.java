@@ -31,8 +31,6 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
   ///
   /// @param inventory of the host, just read
   /// @throws StorageException if the host cannot be looked at
-  /// @throws IOException if it cannot be recorded
-  /// @throws InterruptedException if the thread is interrupted
   public static ManualPolicyRun run(
       JobRunContext context, ResolvedPolicy policy, Inventory inventory)
       throws IOException, InterruptedException {
@@ -74,7 +72,6 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
   ///
   /// @param before the inventory from before the run. The report includes what the agent has backed
   ///   up since then
-  /// @throws IOException if the audit log cannot be written
   public static JobRunReport backUp(
       JobRunContext context,
       ResolvedPolicy policy,

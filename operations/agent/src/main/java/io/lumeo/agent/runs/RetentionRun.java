@@ -161,8 +161,8 @@ public final class RetentionRun {
 
   /// Scans the host and deletes expired snapshots, oldest first.
   ///
-  /// @throws StorageException if the host cannot be scanned, or its expiry is paused
-  /// @throws IOException if a deletion cannot be recorded; no further snapshots are deleted
+  /// @throws IOException if the host cannot be scanned, or its expiry is paused, or if a deletion
+  ///   cannot be recorded; no further snapshots are deleted
   public JobRunReport run(ResolvedPolicy policy) throws IOException {
     if (context.system().isExpiryPaused()) {
       throw new StorageException.Refused(

@@ -31,8 +31,6 @@ public final class ScheduledMaintenance {
   ///
   /// @return when the next is due
   /// @throws StorageException if the host cannot be looked at; what is due stays due
-  /// @throws IOException if something cannot be recorded
-  /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies, List<TrimSettings> trims)
       throws IOException, InterruptedException {
     endInterrupted();

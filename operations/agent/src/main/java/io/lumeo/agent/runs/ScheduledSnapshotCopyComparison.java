@@ -31,7 +31,6 @@ record ScheduledSnapshotCopyComparison(
   /// Runs the comparison if it is due.
   ///
   /// @return when the next one is due, or now if this one ran: diverged copies must be replaced
-  /// @throws IOException if it cannot be recorded
   Instant runIfDue(
       SnapshotCopyRun copies, Inventory here, SnapshotCopyTarget there, ProgressMonitor progress)
       throws IOException {

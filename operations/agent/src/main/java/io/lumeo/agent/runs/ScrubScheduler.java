@@ -39,7 +39,6 @@ public final class ScrubScheduler {
   ///
   /// @param inventory a recent inventory of the host
   /// @return when more is due
-  /// @throws IOException if the audit log cannot be written
   public Instant round(Inventory inventory) throws IOException {
     var times = new ArrayList<>(List.of(Instant.MAX));
     for (var pool : inventory.pools()) {

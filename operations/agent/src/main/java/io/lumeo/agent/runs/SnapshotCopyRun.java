@@ -107,7 +107,6 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// Validates and estimates a copy without transferring anything.
   ///
   /// @throws StorageException if the copy would be rejected
-  /// @throws IOException if the audit log cannot be written
   public SnapshotCopyPreview dryRun(Job job) throws IOException {
     checkReadable(job);
     var proposal = copier(job).dryRun(job.request());
@@ -154,8 +153,6 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   }
 
   /// The warnings of a dry run, formatted to follow its description.
-  ///
-  /// @throws StorageException if a host cannot be queried
   public static String planWarnings(ManagedHost from, Volume volume, SnapshotCopyTarget to)
       throws StorageException {
     return suffix(
@@ -165,7 +162,6 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// Copies a snapshot, or resumes an interrupted copy.
   ///
   /// @throws StorageException if the copy fails; the next attempt resumes it
-  /// @throws IOException if the copy cannot be recorded
   public SnapshotCopyResult copy(Job job, ProgressMonitor progress) throws IOException {
     return recorded(
         VERB,
@@ -194,7 +190,6 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @return a description of the result, if all copies are equal
   /// @throws StorageException.Damaged if a copy differs
   /// @throws StorageException.NotFound if there is nothing to compare
-  /// @throws IOException if it cannot be recorded
   public String compare(
       ManagedHost from, Volume named, String name, SnapshotCopyTarget to, ProgressMonitor progress)
       throws IOException {
@@ -249,9 +244,6 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   @FunctionalInterface
   public interface Work<T> {
     /// Runs the work.
-    ///
-    /// @throws StorageException if it fails
-    /// @throws IOException if the audit log cannot be written
     T run() throws IOException;
   }
 
@@ -260,8 +252,6 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @param target the UUID of the snapshot, or the ID of what else it is about
   /// @param title describes the source and destination
   /// @param outcome describes the result
-  /// @throws StorageException if the work fails
-  /// @throws IOException if the audit log cannot be written
   public <T> T recorded(
       String verb,
       ManagedHost host,

@@ -62,9 +62,6 @@ public record SnapshotHookRunner(
   }
 
   /// Runs the hook that stops the writer of a migration's volume.
-  ///
-  /// @throws IOException if the audit log cannot be written
-  /// @throws InterruptedException if the thread is interrupted
   public JobActionResult stop(CommandHook hook) throws IOException, InterruptedException {
     var intent = context.intent(policy.actor(), "hook.stop", policy.id());
     return run(hook, intent, recordIntent(hook, intent));

@@ -29,8 +29,6 @@ public record SnapshotOperations(
     ChangeService changes, ChangeRecorder recorder, String actor, String source) {
 
   /// Creates a volume from a snapshot.
-  ///
-  /// @throws IOException if it cannot be recorded
   public JobActionResult createClone(
       ManagedHost host, Volume snapshot, String name, ProgressMonitor progress) throws IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
@@ -43,7 +41,6 @@ public record SnapshotOperations(
   ///
   /// @param files from the root of its file system
   /// @param directory where they are copied to, on the host that has the snapshot
-  /// @throws StorageException if the snapshot cannot be inspected
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
   public SnapshotInspectionReport restoreFiles(
       ManagedHost host,
@@ -70,9 +67,6 @@ public record SnapshotOperations(
   }
 
   /// Copies one regular file from a snapshot into `target`, an existing local file.
-  ///
-  /// @throws StorageException if the snapshot cannot be read
-  /// @throws IOException if the audit log cannot be written
   public SnapshotInspectionReport download(
       ManagedHost host, Volume snapshot, String file, Path target, ProgressMonitor progress)
       throws IOException {
@@ -112,14 +106,11 @@ public record SnapshotOperations(
   /// Puts a named hold on a snapshot: no policy deletes it until that is released.
   ///
   /// @param name who or what holds it; letters, digits and `_+.-`
-  /// @throws IOException if it cannot be recorded
   public JobActionResult hold(ManagedHost host, Volume snapshot, String name) throws IOException {
     return tag(host, "snapshot.hold", snapshot, Set.of(VolumeTags.hold(name)), Set.of(), name);
   }
 
   /// Releases a hold.
-  ///
-  /// @throws IOException if it cannot be recorded
   public JobActionResult release(ManagedHost host, Volume snapshot, String name)
       throws IOException {
     return tag(host, "snapshot.release", snapshot, Set.of(), Set.of(VolumeTags.hold(name)), name);

@@ -85,8 +85,6 @@ final class SnapshotPolicyRun {
   ///
   /// @param volumes their uuids
   /// @param current an inventory that no change has followed
-  /// @throws StorageException if the host cannot be read
-  /// @throws IOException if it cannot be recorded
   JobRunReport run(Collection<String> volumes, Inventory current)
       throws IOException, InterruptedException {
     var together = policy.settings().together();

@@ -76,8 +76,6 @@ public final class SnapshotReplicator {
   }
 
   /// Removes the holds, partial copies and problems of destinations that are no longer configured.
-  ///
-  /// @throws IOException if the audit log cannot be written
   public void cleanUp(Inventory here) throws IOException {
     var rules = context.configuration();
     releaseObsoleteHolds(rules, here);
@@ -92,7 +90,6 @@ public final class SnapshotReplicator {
   ///
   /// @param here a fresh inventory of the source host
   /// @return the time of the next round; now if more snapshots are missing
-  /// @throws IOException if the audit log cannot be written
   public Instant round(String destination, Inventory here) throws IOException {
     var rules = context.configuration();
     attempts.keySet().retainAll(rules.policyIds());

@@ -57,9 +57,8 @@ public final class SnapshotScheduler {
   ///
   /// @param policies all there are
   /// @return when the next is due
-  /// @throws StorageException if the host cannot be looked at; what is due stays due
-  /// @throws IOException if something cannot be recorded; what was begun is gone on with next time
-  /// @throws InterruptedException if the thread is interrupted
+  /// @throws IOException if the host cannot be looked at; what is due stays due, or if something
+  ///   cannot be recorded; what was begun is gone on with next time
   public Instant round(List<ResolvedPolicy> policies) throws IOException, InterruptedException {
     var seen = context.system().basicInventory();
     current = seen;
@@ -74,9 +73,6 @@ public final class SnapshotScheduler {
   /// deleted.
   ///
   /// @param seen a fresh inventory
-  /// @throws StorageException if a host cannot be queried
-  /// @throws IOException if the audit log cannot be written
-  /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies, Inventory seen)
       throws IOException, InterruptedException {
     var inventory = resumeInterrupted(policies) ? context.system().basicInventory() : seen;

@@ -73,9 +73,6 @@ public final class SnapshotVerificationRun {
   }
 
   /// Verifies the newest snapshot of each volume.
-  ///
-  /// @throws StorageException if the host cannot be read
-  /// @throws IOException if it cannot be recorded
   JobRunReport run(
       ResolvedPolicy policy, SnapshotVerificationSettings settings, Set<String> volumes)
       throws IOException, InterruptedException {
@@ -111,8 +108,6 @@ public final class SnapshotVerificationRun {
   /// Verifies one snapshot.
   ///
   /// @param actor who wants it
-  /// @throws IOException if it cannot be recorded
-  /// @throws InterruptedException if the thread is interrupted
   public JobActionResult verify(
       String actor, String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {

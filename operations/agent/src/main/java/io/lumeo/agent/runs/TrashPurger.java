@@ -99,9 +99,6 @@ public final class TrashPurger {
   }
 
   /// Purges what has expired, then more, one at a time, while a pool is nearly full.
-  ///
-  /// @throws StorageException if the host cannot be read
-  /// @throws IOException if it cannot be recorded
   JobRunReport run(Inventory inventory, Instant now) throws IOException {
     var report = new JobRunReport();
     var expired = expired(inventory, now);

@@ -32,7 +32,6 @@ public record TrimRun(JobRunReport report) {
   ///
   /// @param volumes their uuids
   /// @throws StorageException if the host cannot be read before
-  /// @throws IOException if it cannot be recorded
   public static TrimRun run(
       JobRunContext context, TrimSettings settings, Collection<String> volumes) throws IOException {
     var before = context.system().inventory();

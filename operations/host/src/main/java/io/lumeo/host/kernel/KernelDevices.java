@@ -16,8 +16,6 @@ public interface KernelDevices {
   /// The kernel's reports of NBD devices that have lost their connections. Not thread-safe.
   interface LinkMonitor extends Closeable {
     /// Selects at least the devices that were reported since the last call. Does not block.
-    ///
-    /// @throws IOException if the reports cannot be read
     Predicate<Path> poll() throws IOException;
   }
 
@@ -40,8 +38,6 @@ public interface KernelDevices {
   Map<String, Path> byBackend() throws IOException;
 
   /// Loads the NBD client if necessary, and returns whether it is usable.
-  ///
-  /// @throws IOException if the kernel cannot be asked
   boolean enableNbd() throws IOException;
 
   /// Connects a free NBD device to an export, and gives it a name.
@@ -75,8 +71,6 @@ public interface KernelDevices {
   LinkMonitor monitorLinks() throws IOException;
 
   /// Loads dm-crypt if necessary, and returns whether it is usable.
-  ///
-  /// @throws IOException if `modprobe` cannot be run
   boolean enableCrypt() throws IOException;
 
   /// Maps the plaintext of a LUKS1 device, with discards.
@@ -107,7 +101,5 @@ public interface KernelDevices {
   boolean isUnclaimed(Path device);
 
   /// Whether a read that bypasses the cache succeeds within a few seconds.
-  ///
-  /// @throws IOException if the read cannot be started
   boolean completesRead(Path device) throws IOException;
 }

@@ -122,9 +122,6 @@ public record AuditService(LocalServiceContext context) {
   public record AuditSearchResult(List<AuditRow> lines, AuditNameResolver names) {}
 
   /// Finds the records that match a filter.
-  ///
-  /// @throws StorageException if the target's system is invalid
-  /// @throws IOException if the configuration or the audit log cannot be read
   public AuditSearchResult search(AuditFilter filter) throws IOException {
     int limit = filter.limit();
     var target = AuditTargetFilter.of(filter.target(), context);

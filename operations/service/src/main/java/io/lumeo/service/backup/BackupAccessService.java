@@ -44,7 +44,6 @@ public record BackupAccessService(
   /// @param writable whether to accept writes, which are discarded at the end
   /// @param onReady receives the NBD URI
   /// @throws StorageException if the repository cannot be opened or the backup does not exist
-  /// @throws IOException if the socket or a temporary file cannot be created
   public void export(String name, @Nullable Path socket, boolean writable, Consumer<String> onReady)
       throws IOException {
     withImage(
@@ -64,8 +63,8 @@ public record BackupAccessService(
   ///
   /// @param partition null if the volume has no partition table, or one partition
   /// @param keyFile of an encrypted volume; null for those that this host knows
-  /// @throws StorageException if the repository cannot be opened or the backup does not exist
-  /// @throws IOException if the backup has no such file system, or it cannot be mounted
+  /// @throws IOException if the repository cannot be opened or the backup does not exist, or if the
+  ///   backup has no such file system, or it cannot be mounted
   public void mount(
       String name,
       Path mountPoint,

@@ -73,8 +73,6 @@ public record BackupService(ServiceContext context) {
       List<VolumeRange> lost) {}
 
   /// Lists the configured repositories, without contacting them.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<RepositoryView> repositories() throws IOException {
     var configuration = context.configuration();
     return configuration.allRepositories().stream()
@@ -85,7 +83,6 @@ public record BackupService(ServiceContext context) {
   /// Measures a repository by listing its files.
   ///
   /// @throws StorageException if it is missing or inaccessible
-  /// @throws IOException if the configuration is unreadable or invalid
   public RepositoryUsage usage(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       return RepositoryUsage.of(session.store());
@@ -97,7 +94,6 @@ public record BackupService(ServiceContext context) {
   /// @param reason for the configuration history; may be empty
   /// @throws StorageException if the name is in use, the store is inaccessible or the password is
   ///   wrong
-  /// @throws IOException if the configuration cannot be updated
   public RepositoryView addRepository(RepositorySpec spec, String reason) throws IOException {
     return new RepositoryConfigEditor(context).add(spec, reason);
   }
@@ -105,7 +101,6 @@ public record BackupService(ServiceContext context) {
   /// Removes a repository from the configuration. Its backups stay.
   ///
   /// @throws StorageException if it does not exist, or a policy uses it
-  /// @throws IOException if the configuration cannot be updated
   public RepositoryView removeRepository(String name, String reason) throws IOException {
     return new RepositoryConfigEditor(context).remove(name, reason);
   }
@@ -114,7 +109,6 @@ public record BackupService(ServiceContext context) {
   ///
   /// @throws StorageException if the store is inaccessible, the password is wrong, or earlier
   ///   backups went to another repository than the one that is there
-  /// @throws IOException if the configuration is unreadable or invalid
   public String initialize(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       if (ResticRepository.exists(session.store())) {
@@ -131,9 +125,6 @@ public record BackupService(ServiceContext context) {
 
   /// Accepts the repository that is now at an address, although earlier backups went to another.
   /// Returns the address.
-  ///
-  /// @throws StorageException if it cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public String trust(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       if (!session.catalog().read().destinations().containsKey(session.store().name())) {
@@ -153,7 +144,6 @@ public record BackupService(ServiceContext context) {
   /// @param salvage whether to replace unreadable data by zeroes instead of failing
   /// @throws StorageException if the source does not exist, the repository is missing or different,
   ///   or the backup fails
-  /// @throws IOException if the audit log cannot be written
   public BackupReport create(
       RepositoryOptions options,
       StorageAddress address,
@@ -170,9 +160,6 @@ public record BackupService(ServiceContext context) {
   }
 
   /// Lists the backups.
-  ///
-  /// @throws StorageException if the repository cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public BackupList list(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       var listing = session.list();
@@ -202,7 +189,6 @@ public record BackupService(ServiceContext context) {
   /// @param options its repository may be a [ClusterBackupPath], which selects that backup
   /// @param names empty for everything in the repository, including restic's own snapshots
   /// @throws StorageException if the repository cannot be opened or a backup does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public VerificationReport verify(
       RepositoryOptions options, List<String> names, RepositoryChecker.DataSample sample)
       throws IOException {
@@ -235,7 +221,6 @@ public record BackupService(ServiceContext context) {
   ///   for no volume
   /// @param salvage whether to leave out damaged data instead of failing
   /// @throws StorageException if the backup is missing or damaged, or does not fit
-  /// @throws IOException if the target is invalid or the audit log cannot be written
   public RestoreReport restore(
       RepositoryOptions options,
       String name,
@@ -252,7 +237,6 @@ public record BackupService(ServiceContext context) {
   /// Deletes backups permanently, after confirmation, and returns their names.
   ///
   /// @throws StorageException if the repository is locked or a backup does not exist
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public List<String> forget(RepositoryOptions options, List<String> names) throws IOException {
     try (var session = options.open(context, "")) {
       var listing = session.list();
@@ -282,7 +266,6 @@ public record BackupService(ServiceContext context) {
   /// Frees the data that no backup uses.
   ///
   /// @throws StorageException if the repository is locked or a backup is damaged
-  /// @throws IOException if the audit log cannot be written
   public RepositoryPruner.PruneResult prune(RepositoryOptions options) throws IOException {
     context.requester().stop().arm();
     try (var session = options.open(context, "");
@@ -303,7 +286,6 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param all whether to remove the other locks too, after confirmation
   /// @throws StorageException.Busy if a lock remains
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public int unlock(RepositoryOptions options, boolean all) throws IOException {
     try (var session = options.open(context, "")) {
       var repository = session.repository();

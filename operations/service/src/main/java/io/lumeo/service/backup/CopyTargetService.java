@@ -28,7 +28,6 @@ public record CopyTargetService(LocalServiceContext context) {
   /// @param target a directory, a configured name, or `HOST:GROUP/POOL`
   /// @param name of the copy; null for that of the snapshot
   /// @throws StorageException if the source does not exist or the transfer fails
-  /// @throws IOException if the target is invalid or the audit log cannot be written
   public SnapshotCopyReport copy(
       StorageAddress source, String target, @Nullable String name, boolean salvage)
       throws IOException {
@@ -42,9 +41,6 @@ public record CopyTargetService(LocalServiceContext context) {
   }
 
   /// Compares the copies in a pool with their source snapshots.
-  ///
-  /// @throws StorageException if the comparison fails
-  /// @throws IOException if the audit log cannot be written
   public SnapshotOperationResults compare(StorageAddress source, String target) throws IOException {
 
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));

@@ -88,8 +88,8 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   /// Lists a directory.
   ///
   /// @param partition null if the volume has at most one, or to list them
-  /// @throws StorageException if the snapshot or backup cannot be read
-  /// @throws IOException if the caller is not root, or there is no such file system or directory
+  /// @throws IOException if the snapshot or backup cannot be read, or if the caller is not root, or
+  ///   there is no such file system or directory
   public DirectoryListing list(FileSource source, @Nullable Integer partition, String path)
       throws IOException {
     var partitions = new ArrayList<PartitionEntry>();
@@ -126,8 +126,8 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
 
   /// Describes a regular file or a directory.
   ///
-  /// @throws StorageException if the snapshot or backup cannot be read
-  /// @throws IOException if the caller is not root, or there is no such regular file or directory
+  /// @throws IOException if the snapshot or backup cannot be read, or if the caller is not root, or
+  ///   there is no such regular file or directory
   public FileEntry find(FileSource source, @Nullable Integer partition, String path)
       throws IOException {
     var found = new ArrayList<FileEntry>();
@@ -137,8 +137,8 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
 
   /// Writes a regular file, or a directory as a tar archive in which links remain links.
   ///
-  /// @throws StorageException if the snapshot or backup cannot be read
-  /// @throws IOException if the caller is not root, or there is no such regular file or directory
+  /// @throws IOException if the snapshot or backup cannot be read, or if the caller is not root, or
+  ///   there is no such regular file or directory
   public void write(FileSource source, @Nullable Integer partition, String path, OutputStream out)
       throws IOException {
     withRoot(
@@ -160,8 +160,8 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   /// @param path see [RestorePath]
   /// @param target its new path, or an existing directory to put it in
   /// @param keepsPrivileges see [UntrustedFileCopy]
-  /// @throws StorageException if the snapshot or backup cannot be read
-  /// @throws IOException if the caller is not root, the file does not exist, or its new path does
+  /// @throws IOException if the snapshot or backup cannot be read, or if the caller is not root,
+  ///   the file does not exist, or its new path does
   public Path restore(
       FileSource.InBackup source,
       @Nullable Integer partition,

@@ -54,7 +54,6 @@ public record MachineRecoveryService(LocalServiceContext context) {
   ///
   /// @throws StorageException if the repository or the target is unusable, the selection is
   ///   ambiguous, or the work is cancelled
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public RecoveryReport recover(
       RepositoryOptions repository, SnapshotCopyDestination target, RecoveryOptions options)
       throws IOException {

@@ -64,8 +64,6 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
   ///
   /// @param name the new volume's name; null to keep the name
   /// @throws StorageException if the volume cannot be migrated to the target
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  /// @throws InterruptedException if the thread is interrupted
   public MigrationStartResult start(
       StorageAddress address, String target, @Nullable String name, String schedule)
       throws IOException, InterruptedException {

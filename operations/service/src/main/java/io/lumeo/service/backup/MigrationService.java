@@ -59,16 +59,12 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   public record CancelledMigration(String migration, List<String> notes) {}
 
   /// Creates the service for the configuration that covers a system.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public static MigrationService of(ServiceContext context, String system, String reason)
       throws IOException {
     return new MigrationService(context, context.configurationStore(system), reason);
   }
 
   /// The status of each migration. One whose hosts fail is listed as unknown, with a warning.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<MigrationStatus> list() throws IOException {
     var rows = new ArrayList<MigrationStatus>();
     var failures = new ArrayList<StorageException>();
@@ -85,9 +81,6 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   }
 
   /// Reads a migration's status from both hosts.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public MigrationStatus status(VolumeMigration migration) throws IOException {
     return endpoints(migration).status();
   }
@@ -95,8 +88,6 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// Checks both pools, adds the policy, and takes the first snapshot.
   ///
   /// @throws StorageException if the volume cannot be migrated to the target
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  /// @throws InterruptedException if the thread is interrupted
   public StartedMigration start(StorageAddress volume, Target target, String schedule)
       throws IOException, InterruptedException {
     var migrator = migrator(ProgressMonitor.none(), false);
@@ -117,9 +108,6 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @param stop a command that stops the writer
   /// @param timeout how long to wait until the volume is unused
   /// @return empty in a dry run
-  /// @throws StorageException if the volume stays in use or the cutover fails
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  /// @throws InterruptedException if the thread is interrupted
   public Optional<MigrationResult> finish(
       VolumeMigration migration, Optional<CommandHook> stop, Duration timeout)
       throws IOException, InterruptedException {
@@ -141,9 +129,6 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// Deletes the copies and snapshots of a migration, after confirmation.
   ///
   /// @param name of the migration in that confirmation
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
-  /// @throws InterruptedException if the thread is interrupted
   public CancelledMigration cancel(VolumeMigration migration, String name)
       throws IOException, InterruptedException {
     var endpoints = endpoints(migration);

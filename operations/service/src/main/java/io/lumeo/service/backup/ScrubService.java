@@ -43,8 +43,6 @@ public record ScrubService(ServiceContext context) {
   ///
   /// @param address its path may be empty if the system has only one thin pool
   /// @throws StorageException if the pool does not support the mode or is inaccessible
-  /// @throws IOException if the caller declines, or the configuration or the audit log is
-  ///   inaccessible
   public ScrubReport scrub(StorageAddress address, ScrubSpec spec) throws IOException {
 
     var handle = context.open(address.system());

@@ -36,7 +36,6 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
   /// Parses a target.
   ///
   /// @param retry the caller's command without its target, for suggestions
-  /// @throws StorageException if the system cannot be opened
   /// @throws IOException if the target is unknown or cannot store snapshots
   public static SnapshotCopyDestination parse(
       String text, Remedy retry, StorageSystemLocator locator) throws IOException {
@@ -82,7 +81,6 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
 
   /// Like [#parse], with [#DEFAULT] for null.
   ///
-  /// @throws StorageException if the system cannot be opened
   /// @throws IOException if the target is unknown or cannot store snapshots
   public static SnapshotCopyDestination parseOrDefault(
       @Nullable String text, Remedy retry, LocalServiceContext context) throws IOException {

@@ -34,7 +34,6 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   ///
   /// @param name of the copy; null for that of the snapshot
   /// @throws StorageException if the source does not exist or is busy, or the transfer fails
-  /// @throws IOException if the pool cannot be created or the audit log cannot be written
   public SnapshotCopyReport copy(
       VolumeLookup source,
       SnapshotCopyDestination destination,
@@ -119,7 +118,6 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   /// Compares all copies of a volume with their source snapshots, and marks those that differ.
   ///
   /// @throws StorageException if the source does not exist or the comparison fails
-  /// @throws IOException if the audit log cannot be written
   public SnapshotOperationResults compare(VolumeLookup source, SnapshotCopyDestination destination)
       throws IOException {
     return compare(ResolvedSnapshot.find(context, source), destination);

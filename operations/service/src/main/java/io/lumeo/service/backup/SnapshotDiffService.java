@@ -67,8 +67,8 @@ public record SnapshotDiffService(
   /// Lists the ranges that differ between two snapshots on one system, from their mappings.
   ///
   /// @param to a snapshot or volume; null for the volume of `from`
-  /// @throws StorageException if either does not exist, or the system cannot compare them
-  /// @throws IOException if they are backups, or on different systems
+  /// @throws IOException if either does not exist, or the system cannot compare them, or if they
+  ///   are backups, or on different systems
   public List<ChangedExtent> blocks(StorageAddress from, @Nullable StorageAddress to)
       throws IOException {
     if (isRepository(from.system()) || (to != null && isRepository(to.system()))) {
@@ -90,8 +90,8 @@ public record SnapshotDiffService(
   /// Lists the ranges in which a snapshot differs from a base.
   ///
   /// @param base a snapshot; null for an empty volume
-  /// @throws StorageException if either does not exist, or the system cannot compare them
-  /// @throws IOException if they are on different systems
+  /// @throws IOException if either does not exist, or the system cannot compare them, or if they
+  ///   are on different systems
   public List<ChangedExtent> blocksOf(StorageAddress snapshot, @Nullable StorageAddress base)
       throws IOException {
     if (base != null) {
@@ -107,9 +107,8 @@ public record SnapshotDiffService(
   /// @param from a snapshot, or `REPOSITORY:BACKUP`
   /// @param to the same, or a volume; null for the volume of `from`
   /// @return sorted by path
-  /// @throws StorageException if either does not exist or cannot be read
-  /// @throws IOException if the caller is not root, or either has no file system that can be
-  ///   mounted
+  /// @throws IOException if either does not exist or cannot be read, or if the caller is not root,
+  ///   or either has no file system that can be mounted
   public List<FileChange> files(StorageAddress from, @Nullable StorageAddress to)
       throws IOException {
     AttachmentService.requireRoot();

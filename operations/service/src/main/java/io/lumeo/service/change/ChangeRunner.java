@@ -46,25 +46,16 @@ public final class ChangeRunner {
   @FunctionalInterface
   public interface InventoryFunction<T> {
     /// Builds the value.
-    ///
-    /// @throws StorageException if a name cannot be resolved
-    /// @throws IOException if the request is invalid
     T apply(VolumeNameResolver names) throws IOException;
   }
 
   /// Applies one change, or plans it in a dry run.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult runOne(
       ServiceContext context, String system, InventoryFunction<Change> change) throws IOException {
     return run(context, system, names -> ChangeSet.of(change.apply(names)));
   }
 
   /// Applies changes in order until one fails, or plans them in a dry run.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
       ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
       throws IOException {
@@ -72,9 +63,6 @@ public final class ChangeRunner {
   }
 
   /// Applies changes, or plans them in a dry run, on a system that is already open.
-  ///
-  /// @throws StorageException if the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
       ServiceContext context, StorageSystemHandle target, InventoryFunction<ChangeSet> changes)
       throws IOException {
@@ -86,9 +74,6 @@ public final class ChangeRunner {
   }
 
   /// Runs all checks of a change that the caller will make in several steps, and applies nothing.
-  ///
-  /// @throws StorageException if the change is rejected
-  /// @throws IOException if the configuration is inaccessible
   public static ChangeSetResult check(
       ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);
@@ -98,9 +83,6 @@ public final class ChangeRunner {
 
   /// Applies the last step after [#check]. The earlier steps have advanced the sequence that the
   /// requester expects.
-  ///
-  /// @throws StorageException if the change is rejected or fails
-  /// @throws IOException if the audit log cannot be written
   public static ChangeSetResult finish(
       ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);

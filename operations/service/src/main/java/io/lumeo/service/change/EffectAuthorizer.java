@@ -54,7 +54,6 @@ public record EffectAuthorizer(ServiceContext context) {
   /// retention.
   ///
   /// @throws StorageException.Denied if the caller may not have its effect
-  /// @throws IOException if the caller declines
   public void authorize(Configuration before, Configuration after) throws IOException {
     for (var policy : after.policies()) {
       var old = before.policies().stream().filter(one -> one.id().equals(policy.id())).findFirst();

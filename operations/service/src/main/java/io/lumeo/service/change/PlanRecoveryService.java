@@ -16,9 +16,6 @@ import java.util.Optional;
 /// Lists, resumes and rolls back interrupted plans.
 public record PlanRecoveryService(LocalServiceContext context) {
   /// Lists the interrupted plans, without opening the state database.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<PlanView> list(String system) throws IOException {
     return context.locator().locate(system).configured().setup().system().unfinishedPlans().stream()
         .map(PlanView::of)
@@ -26,17 +23,11 @@ public record PlanRecoveryService(LocalServiceContext context) {
   }
 
   /// Returns an interrupted plan.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public PlanView show(String system, String id) throws IOException {
     return PlanView.of(find(context.open(system).host().system(), id));
   }
 
   /// Completes a plan, or with `undo` rolls it back after confirmation.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult recover(String system, String id, boolean undo) throws IOException {
     var target = context.open(system);
     var storage = target.host().system();

@@ -73,8 +73,6 @@ public final class OwnerAccessToken {
 
   /// Creates a token that no client can use, for a server whose token file in `directory` is
   /// unusable.
-  ///
-  /// @throws IOException if the directory's owner cannot be read
   public static OwnerAccessToken ephemeral(Path directory) throws IOException {
     return new OwnerAccessToken(
         SecretGenerator.next(), Files.readAttributes(directory, PosixFileAttributes.class)::owner);

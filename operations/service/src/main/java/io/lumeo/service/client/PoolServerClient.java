@@ -92,16 +92,12 @@ public final class PoolServerClient {
   }
 
   /// The URL of a new link that signs the server's owner in to the console.
-  ///
-  /// @throws StorageException if the server is unreachable or returns an error
   public String signInLink() throws StorageException {
     var path = post("/api/v1/links", null, LoginLinkView.class).path();
     return "http://" + SocketAddressFormatter.format(server.rest()) + path;
   }
 
   /// The server's components that have failed or are stuck.
-  ///
-  /// @throws StorageException if the server is unreachable or returns an error
   public List<Problem> faults() throws StorageException {
     return list("/api/v1/faults", ProblemView.class).stream()
         .map(view ->
@@ -110,8 +106,6 @@ public final class PoolServerClient {
   }
 
   /// The kernel's status line of the pool.
-  ///
-  /// @throws StorageException if the server is unreachable or returns an error
   public PoolStatusLineView status() throws StorageException {
     return get(SYSTEM + "/pools/" + RemoteDriverMessages.OWN + "/status", PoolStatusLineView.class);
   }
@@ -131,8 +125,6 @@ public final class PoolServerClient {
   }
 
   /// Lists the NBD exports and their clients.
-  ///
-  /// @throws StorageException if the server is unreachable or returns an error
   public List<NbdExportView> exports() throws StorageException {
     var all = new ArrayList<NbdExportView>();
     for (var after = ""; ; after = all.getLast().name()) {

@@ -195,8 +195,6 @@ public record RunningServerInfo(
   }
 
   /// Deletes the file if it still describes this server.
-  ///
-  /// @throws IOException if the file cannot be read or deleted
   public void remove(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       if (read(dir, directory).filter(written -> written.instance().equals(instance)).isPresent()) {

@@ -22,8 +22,6 @@ public final class ServedPoolMarker {
   }
 
   /// Records that this server serves the pool from `directory`.
-  ///
-  /// @throws IOException if the marker cannot be written
   public static void write(PoolFiles files, Path directory, RunningServerInfo server)
       throws IOException {
     var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
@@ -34,8 +32,6 @@ public final class ServedPoolMarker {
   }
 
   /// Deletes the marker.
-  ///
-  /// @throws IOException if it cannot be deleted
   public static void remove(PoolFiles files) throws IOException {
     try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
       dir.delete(markerName(files));

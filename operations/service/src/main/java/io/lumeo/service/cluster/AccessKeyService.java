@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 /// Manages the S3 access keys of a cluster. A key is identified by its name or ID.
 public record AccessKeyService(SelectedCluster cluster) {
   /// Lists the access keys.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public List<AccessKeyView> list() throws StorageException {
     return withKeys("list the keys", AccessKeyStore::list);
   }
@@ -26,8 +24,6 @@ public record AccessKeyService(SelectedCluster cluster) {
   ///
   /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
   /// @param validFor null until it is revoked
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public AccessKeyStore.IssuedAccessKey create(
       String name, UserRole role, List<String> limits, @Nullable Duration validFor)
       throws IOException {
@@ -40,9 +36,6 @@ public record AccessKeyService(SelectedCluster cluster) {
   }
 
   /// Enables a key that a restore has suspended.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public AccessKey confirm(String name) throws IOException {
 
     var key = withKeys("confirm the key", keys -> keys.get(name));
@@ -61,9 +54,6 @@ public record AccessKeyService(SelectedCluster cluster) {
   }
 
   /// Revokes a key, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public AccessKey revoke(String name) throws IOException {
 
     var key = withKeys("revoke the key", keys -> keys.get(name));

@@ -49,9 +49,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   public record FileChangeResult(String message, Record result) {}
 
   /// Returns the health and file totals.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public FileStoreStatus status() throws IOException {
     var health = cluster.administration().status();
     var files = health.stale() ? null : withFiles("count the files", ClusterFileStore::totals);
@@ -59,17 +56,11 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Lists files.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the request is invalid
   public List<FileListRequest.FileListRow> list(FileListRequest listing) throws IOException {
     return listing.rows(cluster.administration(), cluster.context());
   }
 
   /// Stores a local file atomically. Replacing one whose versions are not kept needs confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the source cannot be read
   public FileVersion upload(
       Path source, String target, Map<String, String> metadata, boolean resumable)
       throws IOException {
@@ -88,9 +79,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Fetches a file into a local file or directory. Overwriting needs confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the target cannot be written
   public FileVersion download(String name, Path target) throws IOException {
     cluster.context().requireNoDryRun("a download");
     return withFiles(
@@ -109,9 +97,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Writes a file's content to a stream.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public void download(String name, OutputStream out) throws IOException {
     withFiles(
         "download " + name,
@@ -125,9 +110,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Moves a file to the trash, or with `now` deletes it permanently.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public FileChangeResult delete(String name, boolean now, boolean recursive) throws IOException {
     return change(
         "file.delete",
@@ -136,26 +118,17 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Restores a file from the trash, or makes an old version the latest.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public FileChangeResult restore(String name, boolean recursive) throws IOException {
     return change(
         "file.restore", "restore " + name, (changes, bar) -> changes.restore(name, recursive, bar));
   }
 
   /// Deletes an unfinished upload.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public FileChangeResult abort(long id) throws IOException {
     return change("file.abort", "abort upload " + id, (changes, _) -> changes.abort(id));
   }
 
   /// Verifies every replica or fragment of a file, and repairs damaged ones.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public FileVerificationResult verify(String name) throws IOException {
     return withFiles(
         "verify " + name,
@@ -187,8 +160,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   /// Mounts a directory of the cluster with FUSE, and returns when it is unmounted or stopped.
   ///
   /// @param mounted receives the normalized prefix
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the mount fails
   public void mount(
       Path directory, String remoteDirectory, boolean readOnly, Consumer<String> mounted)
       throws IOException {
@@ -207,9 +178,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Lists the directory rules.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public List<DirectoryStorageRule> rules() throws IOException {
     var rules = withFiles("list the rules", ClusterFileStore::rules);
     for (var rule : rules) {
@@ -228,9 +196,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Changes a rule. Shortening a retention time needs confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public FileChangeResult rule(DirectoryRuleRequest request) throws IOException {
     var outcome = change("file.rule", request.description(), (changes, _) -> changes.rule(request));
     if (outcome.result() instanceof DirectoryStorageRule rule
@@ -244,9 +209,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Permanently deletes the files in the trash, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public FileChangeResult emptyTrash() throws IOException {
     return change(
         "file.delete",
@@ -257,9 +219,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   /// Frees the space of deleted files now. Fails if the cluster is still full afterwards.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public ClusterFileStats collectGarbage() throws IOException {
     return withFiles(
         "collect garbage",

@@ -40,8 +40,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// @param keep null to delete none
   /// @param adopt whether `keep` also applies to the backups that another installation wrote
   /// @param done receives the backup before older ones are deleted
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the backup location or the audit log is inaccessible
   public void backUp(
       String location,
       @Nullable Path credentials,
@@ -97,8 +95,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// Makes a volume usable without the extents that have no replica, after confirmation.
   ///
   /// @param discard whether those extents read as zeroes instead of failing
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public SalvageResult salvage(StorageAddress volume, boolean discard) throws IOException {
     var uuid = cluster.uuidOf(volume.path());
     var lost = cluster.administration().unreadable(uuid);
@@ -130,9 +126,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   }
 
   /// Lets a restore proceed without these datanodes, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public void restoreWithout(List<String> excluded) throws IOException {
     var names = String.join(", ", excluded);
     cluster
@@ -149,8 +142,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   }
 
   /// The state of a restore.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public MasterRestoreReport restore(List<String> excluded) throws StorageException {
     return cluster.administration().restore(excluded);
   }
@@ -158,8 +149,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// Creates a volume from orphan extents, and returns its UUID.
   ///
   /// @param baseSnapshot the snapshot that it was cloned from, or null
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public String adopt(String found, String name, @Nullable String baseSnapshot) throws IOException {
     var base = baseSnapshot == null ? null : cluster.uuidOf(baseSnapshot);
     return cluster.change(
@@ -170,9 +159,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   }
 
   /// Recovers the files that were written after the backup. In place, it needs confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ClusterFileRecovery.Result recoverFiles(String directory, boolean inPlace)
       throws IOException {
     boolean dryRun = cluster.context().dryRun();
@@ -195,9 +181,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   }
 
   /// Deletes the segments that files were recovered from, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public void discardSegments(ClusterFileRecovery.Result result) throws IOException {
     cluster
         .context()
@@ -212,7 +195,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// Ends the pause of expiry after a restore, after confirmation.
   ///
   /// @throws StorageException if the cluster is unreachable or was not restored
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public MasterRestoreReport resumeExpiry() throws IOException {
     var report = restore(List.of());
     if (!Boolean.TRUE.equals(report.expiryPaused())) {
@@ -230,9 +212,6 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   }
 
   /// Deletes orphan extents, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public MasterRestoreReport discard(String found) throws IOException {
     var report = restore(List.of());
     cluster

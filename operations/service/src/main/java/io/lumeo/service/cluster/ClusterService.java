@@ -41,7 +41,6 @@ public record ClusterService(SelectedCluster cluster) {
   /// Checks that the default system is a cluster with a gateway of this name, running or not.
   ///
   /// @throws StorageException.NotFound if it has none
-  /// @throws IOException if the configuration is unreadable or invalid
   public static void requireGateway(ServiceContext context, String name) throws IOException {
     var nodes = context.read("", (system, _) -> ClusterAdmin.of(system).status().nodes());
     if (nodes.stream()
@@ -53,8 +52,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Returns the cluster's status.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public ClusterView status() throws StorageException {
     // The volume commands do not accept --credentials, which selects a cluster without a target.
     return cluster
@@ -71,23 +68,16 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Recomputes space usage.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public ClusterView scan() throws StorageException {
     return cluster.administration().scan();
   }
 
   /// Lists the extents of a volume or snapshot.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public List<ExtentView> extents(String volume) throws StorageException {
     return cluster.administration().extents(cluster.names().volumeOrSnapshot(volume).uuid());
   }
 
   /// Begins or ends the maintenance or decommission of a datanode.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public NodeView setMode(String node, NodeMode mode) throws IOException {
     var verb =
         switch (mode) {
@@ -103,9 +93,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Starts or stops a rebalance.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public void rebalance(boolean running) throws IOException {
     cluster.change(
         "cluster.change",
@@ -117,8 +104,6 @@ public record ClusterService(SelectedCluster cluster) {
   /// Limits the rate of repair.
   ///
   /// @param bytesPerSecond for each datanode; 0 for no limit
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public ClusterView limitRepair(long bytesPerSecond) throws IOException {
     return cluster.change(
         "cluster.change",
@@ -135,23 +120,16 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Returns each disk's tier, and the content of the performance tiers.
-  ///
-  /// @throws StorageException if the cluster is unreachable
   public TierReport tiers() throws StorageException {
     return cluster.administration().tiers();
   }
 
   /// Returns a datanode's scrub progress.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public ScrubView scrubStatus(String node) throws StorageException {
     return cluster.administration().scrub(node, ScrubAction.NONE);
   }
 
   /// Starts or stops the scrub of a datanode.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public ScrubView scrub(String node, ScrubAction action) throws IOException {
     return action == ScrubAction.NONE
         ? scrubStatus(node)
@@ -163,9 +141,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Creates a single-use join token.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public String createJoinToken(PeerIdentity.Role role, Duration validFor) throws IOException {
     return cluster.change(
         "cluster.token",
@@ -175,9 +150,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Adds the new disks in a running datanode's configuration file.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public AddedDisksView addDisks(String node) throws IOException {
     return cluster.change(
         "node.add-disks",
@@ -187,9 +159,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Adds a master.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the audit log cannot be written
   public NodeView addMaster(String node, String address, String raftAddress) throws IOException {
     return cluster.change(
         "node.create",
@@ -199,9 +168,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Removes a node and revokes its certificate, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public void remove(String node) throws IOException {
     int extents = Objects.requireNonNullElse(cluster.administration().node(node).extents(), 0);
     cluster
@@ -222,9 +188,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Revokes the certificate of a node or an administrator, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public void revoke(PeerIdentity peer) throws IOException {
     var certificate =
         "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
@@ -240,8 +203,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Lists the nodes whose certificates have expired and that await approval.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public List<PendingRenewal> pendingRenewals() throws StorageException {
     return cluster.administration().pendingRenewals();
   }
@@ -249,8 +210,6 @@ public record ClusterService(SelectedCluster cluster) {
   /// Approves new certificates after confirmation, and returns the approved requests.
   ///
   /// @param ids the requests to approve; empty for all that are not contested
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public List<PendingRenewal> approveRenewals(List<String> ids) throws IOException {
     var pending = pendingRenewals();
     for (var id : ids) {
@@ -292,9 +251,6 @@ public record ClusterService(SelectedCluster cluster) {
   }
 
   /// Trusts the leader's clock after a jump, after confirmation.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ClusterTime acceptClock() throws IOException {
     var time = cluster.administration().time();
     if (time.isTrusted()) {
@@ -317,7 +273,6 @@ public record ClusterService(SelectedCluster cluster) {
   ///
   /// @param all whether to include nodes that already run this version
   /// @throws StorageException if the cluster is unhealthy or a restart fails
-  /// @throws IOException if the audit log cannot be written
   public UpgradePlan upgrade(NodeRestartCommand restart, boolean all, Consumer<String> progress)
       throws IOException {
     var stop = cluster.context().requester().stop();

@@ -25,9 +25,6 @@ public record ObjectStorageService(SelectedCluster cluster) {
   public record BucketView(String name, @Nullable Instant createdAt, boolean keepsVersions) {}
 
   /// Lists the buckets.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public List<BucketView> buckets() throws IOException {
     return withFiles(files -> {
       var buckets = buckets(files);
@@ -43,7 +40,6 @@ public record ObjectStorageService(SelectedCluster cluster) {
 
   /// Creates a bucket.
   ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
   public void createBucket(String name) throws IOException {
     change(files -> {
@@ -54,7 +50,6 @@ public record ObjectStorageService(SelectedCluster cluster) {
 
   /// Deletes an empty bucket.
   ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
   public void deleteBucket(String name) throws IOException {
     change(files -> {
@@ -64,24 +59,16 @@ public record ObjectStorageService(SelectedCluster cluster) {
   }
 
   /// Lists one page of files.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   public FileListingPage list(FileListingQuery query) throws StorageException {
     return cluster.administration().listFiles(query, false);
   }
 
   /// The file whose current version has this ID.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public FileVersion file(long id) throws IOException {
     return withFiles(files -> current(files, id));
   }
 
   /// Writes a file's content to a stream.
-  ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
-  /// @throws IOException if local I/O fails
   public void download(FileVersion file, OutputStream out) throws IOException {
     withFiles(files -> {
       try (var content = files.read(file, 0, file.sizeBytes())) {
@@ -93,7 +80,6 @@ public record ObjectStorageService(SelectedCluster cluster) {
   /// Deletes a file. An ID identifies one version, so a caller with a stale listing cannot delete a
   /// newer file.
   ///
-  /// @throws StorageException if the cluster is unreachable or rejects the request
   /// @throws IOException if this is a dry run
   public void delete(long id) throws IOException {
     change(files -> {

@@ -34,7 +34,6 @@ public record RemoteAccessPoint(
   /// serve.
   ///
   /// @throws StorageException if no master responds
-  /// @throws IOException if a pool's CA is unreadable
   public static Optional<RemoteAccessPoint> find(ManagedHost host) throws IOException {
     var cluster = host.system().extension(ClusterAdmin.class);
     if (cluster.isPresent()) {
@@ -47,7 +46,6 @@ public record RemoteAccessPoint(
   /// Like [#find], for a system that must have one.
   ///
   /// @throws StorageException if it has none, or no master responds
-  /// @throws IOException if a pool's CA is unreadable
   public static RemoteAccessPoint of(ManagedHost host) throws IOException {
     return find(host)
         .orElseThrow(() ->

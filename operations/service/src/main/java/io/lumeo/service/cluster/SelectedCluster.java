@@ -38,8 +38,7 @@ public record SelectedCluster(
 
   /// Selects a cluster of a server, which audits each request itself.
   ///
-  /// @throws StorageException if the system is not a cluster
-  /// @throws IOException if the system does not exist
+  /// @throws IOException if the system is not a cluster, or if the system does not exist
   public static SelectedCluster of(ServerServiceContext context, String name) throws IOException {
     var system = context.open(name).host().system();
     return new SelectedCluster(
@@ -50,7 +49,6 @@ public record SelectedCluster(
   /// otherwise the only cluster.
   ///
   /// @throws StorageException if no cluster is found or the choice is ambiguous
-  /// @throws IOException if the configuration is unreadable or invalid
   public static SelectedCluster of(LocalServiceContext context, @Nullable Path credentials)
       throws IOException {
 
@@ -91,7 +89,6 @@ public record SelectedCluster(
   /// Selects the cluster of an address, or the default cluster if the address has no SYSTEM.
   ///
   /// @throws StorageException if no cluster is found or the choice is ambiguous
-  /// @throws IOException if the configuration is unreadable or invalid
   public static SelectedCluster of(
       LocalServiceContext context, @Nullable Path credentials, StorageAddress address)
       throws IOException {

@@ -166,8 +166,6 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   }
 
   /// The contents of all its files.
-  ///
-  /// @throws IOException if they cannot be read
   public List<ConfigSourceFile> sources() throws IOException {
     return isUnwritten
         ? List.of(
@@ -177,8 +175,6 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   }
 
   /// Writes the default file if necessary, so that it can be edited.
-  ///
-  /// @throws IOException if it cannot be written
   public ConfigurationFile ensureWritten() throws IOException {
     if (isUnwritten) {
       PoolConfigFiles.prepare(pool().orElseThrow());

@@ -27,31 +27,23 @@ public record ConfigurationService(ServiceContext context) {
   public record ConfigurationView(String text, int version, List<ConfigError> errors) {}
 
   /// Returns the current main file.
-  ///
-  /// @throws StorageException if the state query fails
-  /// @throws IOException if the configuration or the state database cannot be read
   public ConfigurationView current() throws IOException {
     return view(store().sources(), versions().stream().findFirst().map(Version::number).orElse(0));
   }
 
   /// Returns a stored version.
   ///
-  /// @throws StorageException if the state query fails
   /// @throws IOException if the version does not exist or cannot be read
   public ConfigurationView version(int number) throws IOException {
     return view(withHistory(history -> sources(history, number)), number);
   }
 
   /// All files as one text, with secrets masked.
-  ///
-  /// @throws IOException if the files cannot be read
   public String show() throws IOException {
     return ConfigurationDiff.show(store().sources());
   }
 
   /// The errors that the configuration would have with this main file.
-  ///
-  /// @throws IOException if the other files cannot be read
   public List<ConfigError> check(String text) throws IOException {
     var sources = withMainFile(text);
     return switch (read(sources)) {
@@ -65,8 +57,6 @@ public record ConfigurationService(ServiceContext context) {
   }
 
   /// Replaces the main file and activates the result. A dry run returns version 0.
-  ///
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public ConfigurationView replace(String text, String reason) throws IOException {
     var store = store();
     synchronized (store.monitor()) {
@@ -80,9 +70,6 @@ public record ConfigurationService(ServiceContext context) {
   }
 
   /// The versions that were active, the latest first.
-  ///
-  /// @throws StorageException if the state query fails
-  /// @throws IOException if the configuration or the state database cannot be read
   public List<Version> versions() throws IOException {
     return context.withState(
         context.configuration(),
@@ -98,8 +85,6 @@ public record ConfigurationService(ServiceContext context) {
   ///
   /// @param from null for the latest version
   /// @param to null for the files as they are now
-  /// @throws StorageException if the state query fails
-  /// @throws IOException if the configuration or the state database cannot be read
   public String diff(@Nullable Integer from, @Nullable Integer to) throws IOException {
     return withHistory(history -> {
       int first = from == null ? latest(history) : from;
@@ -114,7 +99,6 @@ public record ConfigurationService(ServiceContext context) {
   /// Activates an earlier version, after confirmation.
   ///
   /// @return the active version; empty if a dry run would change it
-  /// @throws StorageException if the state query fails
   /// @throws IOException if the version does not exist or cannot be activated, or the caller
   ///   declines
   public Optional<Version> rollBack(int number, String reason) throws IOException {

@@ -72,8 +72,6 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
 
   /// Returns the latest version in the state database of `current`; empty if there is none, or this
   /// release cannot parse it.
-  ///
-  /// @throws IOException if the history cannot be read
   public Optional<Configuration> lastApplied(Configuration current) throws IOException {
     return environment
         .query(
@@ -88,8 +86,6 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   /// The active version, if it consists of exactly these sources.
-  ///
-  /// @throws IOException if the sources are invalid or the history cannot be read
   public Optional<Version> latestIfSame(List<ConfigSourceFile> sources) throws IOException {
     return environment
         .query(file.parse(sources), "configuration", database -> latestIfSame(database, sources))
@@ -105,8 +101,6 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   /// Activates the current files.
-  ///
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Version apply(String reason) throws IOException {
     var sources = file.ensureWritten().directory().read();
     var configuration = file.parse(sources);

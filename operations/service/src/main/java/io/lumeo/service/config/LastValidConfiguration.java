@@ -50,15 +50,11 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
 
   /// Records that a server has opened the pool in this directory. Does nothing if this user has no
   /// cache directory.
-  ///
-  /// @throws IOException if it cannot be written
   public void recordPool(Path pool) throws IOException {
     write(poolRecordName(), new ServedPoolRecord(pool.toAbsolutePath().normalize().toString()));
   }
 
   /// Returns whether this is the pool that was [recorded][#recordPool] last.
-  ///
-  /// @throws IOException if the record is unreadable
   public boolean hasServed(Path pool) throws IOException {
     var directory = directory();
     if (directory.isEmpty()) {

@@ -40,8 +40,6 @@ public final class PoolConfigFiles {
   private PoolConfigFiles() {}
 
   /// The configuration that has a pool among its hosts, as [#find] chooses it.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public static Optional<Configuration> read(
       Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = find(directory, named, environment);
@@ -66,8 +64,6 @@ public final class PoolConfigFiles {
   }
 
   /// Like [#read], but ignores the pool's own file. For another user's directory.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public static Optional<Configuration> readCallerConfiguration(
       Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = ConfigurationFile.of(named, environment);
@@ -198,8 +194,6 @@ public final class PoolConfigFiles {
 
   /// Whether the pool's configuration may list other hosts. Counts `kind` keys to avoid loading the
   /// YAML parser.
-  ///
-  /// @throws IOException if the file is unreadable or untrusted
   public static boolean mayListOtherHosts(Path directory) throws IOException {
     var own = ownFile(directory.toAbsolutePath().normalize());
     return own.isPresent()
@@ -210,8 +204,6 @@ public final class PoolConfigFiles {
   }
 
   /// Finds the pool's entry in a configuration, following symbolic links.
-  ///
-  /// @throws IOException if a directory is inaccessible
   public static Optional<HostSettings> hostOf(Configuration configuration, Path pool)
       throws IOException {
     if (StorageDirectories.containsCluster(pool)) {

@@ -45,7 +45,6 @@ public interface HostConnector {
   /// systems.
   ///
   /// @param directory selects those of one pool or gateway
-  /// @throws IOException if the kernel's state cannot be read
   default List<Problem> attachmentProblems(Optional<Path> directory) throws IOException {
     return List.of();
   }

@@ -38,8 +38,6 @@ public final class PoolDirectoryLocator {
   /// The reason why a pool in the working directory must be specified explicitly; empty if it is
   /// trusted. Any user can plant a pool in `/tmp` and receive commands meant for this host. As with
   /// git's `safe.directory`, the owner must be the caller, root, or the user who ran `sudo`.
-  ///
-  /// @throws IOException if the owner cannot be read
   public static Optional<String> untrustedReason(Path dir, Optional<String> sudoUid)
       throws IOException {
     var owner = Files.getAttribute(dir, "unix:uid").toString();

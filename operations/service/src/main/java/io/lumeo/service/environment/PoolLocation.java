@@ -31,8 +31,6 @@ public record PoolLocation(Path directory, PoolPaths paths) {
   }
 
   /// The directory whose audit log records changes, even if the pool was specified by its files.
-  ///
-  /// @throws IOException if local I/O fails
   public Optional<Path> auditDirectory() throws IOException {
     var metadata = paths.metadata();
     if (metadata == null) {
@@ -61,8 +59,6 @@ public record PoolLocation(Path directory, PoolPaths paths) {
   @FunctionalInterface
   public interface PoolOperation<T> {
     /// Runs the operation.
-    ///
-    /// @throws IOException if it fails
     T run() throws IOException;
   }
 

@@ -67,8 +67,6 @@ public record ProcessEnvironment(
 
   /// The reason why [#poolDirectory] is [untrusted][PoolDirectoryLocator#untrustedReason], if it
   /// is.
-  ///
-  /// @throws IOException if its owner cannot be read
   public Optional<String> untrustedPoolReason() throws IOException {
     var directory = poolDirectory();
     if (directory.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
@@ -88,8 +86,6 @@ public record ProcessEnvironment(
   }
 
   /// The pid of the agent that owns the state of a configuration, if one runs.
-  ///
-  /// @throws IOException if the state database is inaccessible
   public OptionalLong agentPid(Configuration configuration) throws IOException {
     return StateDatabase.ownerPid(stateLocation(configuration));
   }
@@ -98,14 +94,10 @@ public record ProcessEnvironment(
   @FunctionalInterface
   public interface DatabaseQuery<T> {
     /// Runs the query.
-    ///
-    /// @throws IOException if it fails
     T run(StateDatabase database) throws IOException;
   }
 
   /// The result of a query; empty if [the component has no state][#openState].
-  ///
-  /// @throws IOException if the state database cannot be read
   public <T> Optional<T> query(
       Configuration configuration, String component, DatabaseQuery<T> query) throws IOException {
     try (var database = openState(configuration, component).orElse(null)) {
@@ -134,8 +126,6 @@ public record ProcessEnvironment(
   }
 
   /// The caller's name in the audit log, such as `uid:0`.
-  ///
-  /// @throws IOException if the user ID cannot be read
   public String actor() throws IOException {
     return "uid:" + Files.getAttribute(Path.of("/proc/self"), "unix:uid");
   }
@@ -149,8 +139,6 @@ public record ProcessEnvironment(
   }
 
   /// The caller as the author of a change.
-  ///
-  /// @throws IOException if the user ID cannot be read
   public ChangeAuthor manualAuthor() throws IOException {
     return ChangeAuthor.manual(actor(), author(), "local");
   }

@@ -55,8 +55,6 @@ public record StorageSystemSelector(
 
   /// The directory of the pool that `--meta` and `--data` name, if its files are those of a pool's
   /// directory.
-  ///
-  /// @throws IOException if local I/O fails
   public Optional<Path> directoryOfFiles() throws IOException {
     return new PoolLocation(paths).auditDirectory();
   }

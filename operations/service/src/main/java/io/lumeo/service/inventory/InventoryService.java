@@ -54,9 +54,6 @@ public record InventoryService(ServiceContext context) {
 
   /// Lists pools. It first warns about failing mounts and server components, because pools may not
   /// answer.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public InventoryListing<ListedPool> pools(@Nullable StorageAddress address) throws IOException {
     for (var problem :
         context.observer().attachmentProblems(address == null ? "" : address.system())) {
@@ -81,9 +78,6 @@ public record InventoryService(ServiceContext context) {
   }
 
   /// The properties of a pool as JSON values, including those that only its driver has.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public Map<String, @Nullable Object> pool(StorageAddress address) throws IOException {
     return read(
         address,
@@ -102,9 +96,6 @@ public record InventoryService(ServiceContext context) {
   }
 
   /// Returns the full inventory of a system.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public HostInventory host(String system) throws IOException {
     var target = context.observer().locate(system);
     var inventory = target.inventory();
@@ -120,9 +111,6 @@ public record InventoryService(ServiceContext context) {
   }
 
   /// The usage on the default system, of one pool or volume or of all.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<UsageRow> usage(@Nullable String name) throws IOException {
     var system = context.observer().locate("").reader();
     var found = system.inventory();

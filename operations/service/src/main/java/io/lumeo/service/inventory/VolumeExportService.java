@@ -15,7 +15,6 @@ public record VolumeExportService(LocalServiceContext context) {
   /// How a client or a virtual machine reaches a volume.
   ///
   /// @throws StorageException.Unavailable if none can now
-  /// @throws IOException if the configuration or the state database cannot be accessed
   public VolumeExport export(StorageAddress address) throws IOException {
     var target = context.locator().locate(address.system());
     return context.read(

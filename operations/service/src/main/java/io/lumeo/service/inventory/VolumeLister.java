@@ -93,8 +93,6 @@ public final class VolumeLister {
   ///
   /// @param address a system, pool or volume; null for all systems
   /// @param exact whether to count exclusive space now, which can take minutes
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public VolumeListResult list(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws IOException {
@@ -105,8 +103,6 @@ public final class VolumeLister {
   /// Finds one volume.
   ///
   /// @param exact whether to count its exclusive space now
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   public SystemVolumes find(VolumeLookup ref, boolean exact) throws IOException {
     return new InventoryService(context)
         .read(
@@ -121,8 +117,6 @@ public final class VolumeLister {
   /// Counts the exclusive space of volumes now, and caches it for lists.
   ///
   /// @param uuids empty for all volumes of the system; unknown ones are ignored
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   public SortedMap<String, Long> exclusiveBytes(String system, List<String> uuids)
       throws IOException {
     var target = context.observer().locate(system);
@@ -142,7 +136,6 @@ public final class VolumeLister {
   /// Counts the space that deleting each set of snapshots would free. Omits the sets that the
   /// system cannot measure.
   ///
-  /// @throws StorageException if the system cannot be read
   /// @throws IOException if a set is empty or a UUID is repeated
   public Map<String, Long> freedBytes(String system, Map<String, List<String>> sets)
       throws IOException {
@@ -163,8 +156,6 @@ public final class VolumeLister {
   /// The properties of one volume as JSON values, with its space counted now.
   ///
   /// @param tags selects the tags to include
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public Map<String, @Nullable Object> show(VolumeLookup ref, UnaryOperator<List<String>> tags)
       throws IOException {
     return new InventoryService(context)

@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 public record ConfigurationLocator(ProcessEnvironment environment, StorageSystemSelector selector) {
 
   /// The configuration that lists the SYSTEM of an address.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public ConfigurationFile fileOf(String system) throws IOException {
     return ConfigurationFile.select(namedFile(system), directory(system), environment);
   }
@@ -38,9 +36,6 @@ public record ConfigurationLocator(ProcessEnvironment environment, StorageSystem
   }
 
   /// Reads the system's inventory.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public VolumeNameResolver names(String system) throws IOException {
     var file = fileOf(system);
     if (!file.isUnwritten() && Files.notExists(file.path()) && pool(system).isEmpty()) {

@@ -19,8 +19,6 @@ public record DaemonRunnerService(LocalServiceContext context) {
   ///
   /// @param users who may connect, besides root
   /// @param started called when the socket listens
-  /// @throws IOException if the socket cannot be opened
-  /// @throws InterruptedException if the thread is interrupted
   public void runHelper(Path socket, List<String> users, Runnable started)
       throws IOException, InterruptedException {
     var allowed = new HashSet<>(users);
@@ -38,7 +36,6 @@ public record DaemonRunnerService(LocalServiceContext context) {
   /// Supervises this host's attachments while there are any, unless the root helper does.
   ///
   /// @throws IOException if the caller is not root
-  /// @throws InterruptedException if the thread is interrupted
   public void runHelperOnDemand() throws IOException, InterruptedException {
     context.requester().stop().arm();
     HostDaemon.create(this::awaitStop).runOnDemand();

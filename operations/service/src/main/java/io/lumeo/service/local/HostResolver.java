@@ -75,8 +75,6 @@ public final class HostResolver {
 
   /// Returns a function that binds hosts to the configuration's installation, so that manually
   /// created volumes are tagged like those of policies.
-  ///
-  /// @throws IOException if the configuration or the state database cannot be read
   public UnaryOperator<ManagedHost> installation(Configuration configuration) throws IOException {
     var installation =
         environment
@@ -229,7 +227,6 @@ public final class HostResolver {
   ///
   /// @param state the directory for plans and locks
   /// @param sudo whether to use `sudo` regardless of the settings
-  /// @throws StorageException if the SSH destination or the driver options are invalid
   public ManagedHost setup(HostSettings settings, Path state, boolean sudo)
       throws StorageException {
     var host = driver(settings, state, sudo);

@@ -86,7 +86,6 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
   /// systems.
   ///
   /// @param errors receives all errors before the first is thrown
-  /// @throws IOException if the configuration is unreadable or invalid
   public ConfigurationSummary check(Consumer<List<ConfigError>> errors) throws IOException {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
@@ -113,7 +112,6 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
   /// Activates the files as they are. Only obstacles that the active version lacks prevent that.
   ///
   /// @return the active version; empty if a dry run would change it
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Optional<Version> apply(String reason) throws IOException {
     var store = context.configurationStore("");
     var configuration = store.parse(store.sources());

@@ -53,8 +53,6 @@ public record LocalServiceContext(
   }
 
   /// The configuration file of the default system.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public ConfigurationFile file() throws IOException {
     return configurations().fileOf("");
   }
@@ -135,9 +133,6 @@ public record LocalServiceContext(
   }
 
   /// Opens hosts of a configuration, bound to its installation.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<ManagedHost> open(Configuration configuration, List<HostSettings> hosts)
       throws IOException {
     var systems = new HostResolver(environment);
@@ -170,9 +165,6 @@ public record LocalServiceContext(
   }
 
   /// Runs a query while the system is kept open.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public <T> T read(ResolvedStorageSystem system, SystemQuery<T> query) throws IOException {
     return system.read(requester, query);
   }
@@ -286,8 +278,6 @@ public record LocalServiceContext(
   }
 
   /// Whether an agent is updating the state that the caller has just read.
-  ///
-  /// @throws IOException if the state's lock cannot be checked
   public boolean isAgentRunning(Configuration configuration) throws IOException {
     try {
       return hasAgent(configuration);
@@ -303,8 +293,6 @@ public record LocalServiceContext(
   ///
   /// @param typed [StorageAddress#system], not empty; a colon may follow
   /// @throws StorageException.NotFound if no configuration has it
-  /// @throws StorageException if the storage system cannot be reached or rejects the request
-  /// @throws IOException if the configuration or the state database cannot be accessed
   public HostInConfiguration findConfiguredHost(String typed) throws IOException {
     var system = typed.replaceFirst("(?<=.):$", "");
     var directory = StorageAddress.directoryOf(system);

@@ -90,8 +90,6 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
 
   /// Opens the state. Without a configuration nothing is audited: a log in a guessed location would
   /// not match the one that an agent keeps later.
-  ///
-  /// @throws IOException if the state database or the audit log cannot be opened
   public static LocalStateSession open(
       ProcessEnvironment environment, Optional<Configuration> configuration, boolean dryRun)
       throws IOException {
@@ -129,8 +127,6 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
   }
 
   /// Assigns an installation ID unless the state has one.
-  ///
-  /// @throws IOException if the state cannot be written
   public void ensureInstallationId() throws IOException {
     if (!isAgentRunning) {
       var _ = InstallationId.open(database, configuration.state(), environment.random());
@@ -176,16 +172,12 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
   }
 
   /// Records the intent of a change.
-  ///
-  /// @throws IOException if the audit log cannot be written
   public PendingAuditedChange begin(AuditEntry change) throws IOException {
     return PendingAuditedChange.begin(audit, change);
   }
 
   /// Opens the problem store. A running agent caches problems and must be their only writer, so
   /// they then go to a temporary store.
-  ///
-  /// @throws IOException if the store cannot be opened
   public ProblemStore openProblems() throws IOException {
     if (!isAgentRunning) {
       return ProblemStore.open(database);

@@ -49,16 +49,10 @@ public record ResolvedStorageSystem(
   @FunctionalInterface
   public interface ConfigurationLoader {
     /// Loads the configuration.
-    ///
-    /// @throws StorageException if the system is invalid or its driver cannot be opened
-    /// @throws IOException if the configuration is unreadable or invalid
     ConfiguredSystem load() throws IOException;
   }
 
   /// Reads its configuration, but opens no state database.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   @Override
   public ConfiguredSystem configured() throws IOException {
     return loader.load();
@@ -67,8 +61,6 @@ public record ResolvedStorageSystem(
   /// The options that select this system from any working directory.
   ///
   /// @param given the options that it was located with
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   @Override
   public List<String> commandOptions(StorageSystemSelector given) throws IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
@@ -82,9 +74,6 @@ public record ResolvedStorageSystem(
   }
 
   /// The configured system as [its installation][HostResolver#installation] sees it.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public ConfiguredSystem open() throws IOException {
     var system = configured();
     if (system.configuration().isEmpty()) {
@@ -96,9 +85,6 @@ public record ResolvedStorageSystem(
 
   /// The system's directory. For a pool specified by directory, the configuration is not read,
   /// since it may be another user's.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<Path> directory() throws IOException {
     return loadedConfiguration.isPresent()
         ? configured().setup().settings().location().mountDirectory()
@@ -106,9 +92,6 @@ public record ResolvedStorageSystem(
   }
 
   /// How the commands of remedies reach it from any directory.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   @Override
   public RemedyCommandTarget commandTarget(StorageSystemSelector given) throws IOException {
     var directory =
@@ -123,9 +106,6 @@ public record ResolvedStorageSystem(
   }
 
   /// The reason why the server reports no address for a volume; empty if no server is running.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<String> missingAddressReason() throws IOException {
     var pool = directory().filter(StorageDirectories::containsPool);
     if (pool.isEmpty()) {

@@ -38,8 +38,6 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   /// The system of an address.
   ///
   /// @param system [StorageAddress#system]; empty for the default system
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public ResolvedStorageSystem locate(String system) throws IOException {
     if (system.isEmpty()) {
       return defaultSystem();
@@ -63,8 +61,6 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   /// returns only that one.
   ///
   /// @param warnings receives one line per skipped configuration or system
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<ResolvedStorageSystem> all(Consumer<String> warnings) throws IOException {
     if (options.selectsSystem()) {
       return List.of(defaultSystem());
@@ -115,9 +111,6 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
 
   /// The local subset of [#all]: this directory's pool; otherwise this host's LVM, systems of the
   /// kinds discovered here, and the only system of a configuration.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<ResolvedStorageSystem> localSystems(List<ResolvedStorageSystem> all)
       throws IOException {
     var defaults = defaultSystem();

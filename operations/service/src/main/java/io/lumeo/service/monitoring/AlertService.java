@@ -14,7 +14,6 @@ public record AlertService(ServiceContext context) {
   /// The firing, pending and recently resolved alerts of one system, or of all: firing ones first,
   /// then by severity.
   ///
-  /// @throws StorageException if the system is invalid
   /// @throws IOException if no agent has run or the state cannot be read
   public List<AlertDetails> list(@Nullable String system) throws IOException {
     return context.observer().alerts(system);
@@ -22,7 +21,6 @@ public record AlertService(ServiceContext context) {
 
   /// Returns the alert with a fingerprint.
   ///
-  /// @throws StorageException if the state query fails
   /// @throws IOException if it does not exist or the state cannot be read
   public Alert find(String id) throws IOException {
     return list(null).stream()

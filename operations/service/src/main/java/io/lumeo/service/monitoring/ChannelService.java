@@ -73,8 +73,6 @@ public record ChannelService(ServiceContext context) {
   }
 
   /// Lists the channels.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<ChannelView> list() throws IOException {
     var configuration = context.configuration();
     return configuration.channels().stream().map(it -> ChannelView.of(configuration, it)).toList();
@@ -82,7 +80,6 @@ public record ChannelService(ServiceContext context) {
 
   /// Sends a test message to a new channel, then adds it and routes alerts to it.
   ///
-  /// @throws StorageException if the test fails or the files cannot be edited
   /// @throws IOException if the channel is invalid or exists, or the configuration cannot be
   ///   updated
   public ChannelView add(ChannelSpec spec, String reason) throws IOException {
@@ -127,8 +124,8 @@ public record ChannelService(ServiceContext context) {
 
   /// Removes a channel, and returns it.
   ///
-  /// @throws StorageException if it does not exist or the files cannot be edited
-  /// @throws IOException if a rule or report names it, or the configuration cannot be updated
+  /// @throws IOException if it does not exist or the files cannot be edited, or if a rule or report
+  ///   names it, or the configuration cannot be updated
   public ChannelView remove(String name, String reason) throws IOException {
     var store = context.configurationStore("");
     synchronized (store.monitor()) {

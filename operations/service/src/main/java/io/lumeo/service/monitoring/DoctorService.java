@@ -56,9 +56,6 @@ public record DoctorService(ServiceContext context) {
 
   /// Examines the system that is named, else those of this directory or host and all attached
   /// volumes.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public DoctorResult examine(String name) throws IOException {
     var known = new ArrayList<>(context.observer().attachmentProblems(name));
     context.observer().serverFaults(name).stream()

@@ -56,9 +56,6 @@ public final class ForecastService implements AutoCloseable {
   }
 
   /// Polls the systems, and returns their inventories. Call it once, before the other methods.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<Inventory> poll() throws IOException {
     var systems =
         context.observer().forecasts(address == null ? null : address.system(), databases::add);

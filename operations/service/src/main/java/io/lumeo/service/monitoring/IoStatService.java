@@ -40,7 +40,6 @@ public final class IoStatService {
   /// Finds a system, without reading its counters yet.
   ///
   /// @param system the SYSTEM of an address; empty for the default system
-  /// @throws StorageException if the system is invalid
   /// @throws IOException if the system does not exist, or the configuration is invalid
   public IoStatService(ServiceContext context, String system) throws IOException {
     this.context = context;
@@ -50,8 +49,8 @@ public final class IoStatService {
   /// Restricts the volume rows of [#next] to this volume or snapshot, and others that are selected.
   /// The rows of pools, disks and jobs stay as they are.
   ///
-  /// @throws StorageException if the name is unknown or ambiguous
-  /// @throws IOException if a server has not polled the system yet
+  /// @throws IOException if the name is unknown or ambiguous, or if a server has not polled the
+  ///   system yet
   public void selectVolume(String name) throws IOException {
     selected.add(system.names(system.lastInventory()).volumeOrSnapshot(name).uuid());
   }
@@ -68,7 +67,6 @@ public final class IoStatService {
   ///
   /// @param interval is extended if the system refreshes its counters less often
   /// @throws StorageException if the first reading fails, or the thread is interrupted
-  /// @throws IOException if the configuration is unreadable or invalid
   public IoStatReport next(Duration interval) throws IOException {
     var earlier = last == null ? first() : last;
     var refresh = Duration.ofSeconds(earlier.sample().refreshSeconds());

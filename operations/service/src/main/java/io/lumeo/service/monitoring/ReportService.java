@@ -27,7 +27,6 @@ public record ReportService(LocalServiceContext context) {
   ///
   /// @param name a configured report, `SYSTEM:` for one system, or null for everything
   /// @param html whether to use HTML whatever the configuration says
-  /// @throws StorageException if a system cannot be opened
   /// @throws IOException if the report is not configured or no samples exist
   public String create(@Nullable String name, Duration period, boolean html) throws IOException {
     if (name != null && (name.endsWith(":") || name.contains("/"))) {

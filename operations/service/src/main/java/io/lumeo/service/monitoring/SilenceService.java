@@ -57,17 +57,12 @@ public record SilenceService(ServiceContext context) {
       boolean isConfigured) {}
 
   /// All silences, recently expired ones included.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration or the state database cannot be accessed
   public List<SilenceView> list() throws IOException {
     var fixed = handwritten();
     return all().stream().map(one -> view(one, fixed.contains(one))).toList();
   }
 
   /// Silences the alerts of a scope from now on.
-  ///
-  /// @throws IOException if an argument is invalid or the silence cannot be stored
   public SilenceView add(SilenceScope scope, Duration length, String reason) throws IOException {
     var matchers = scope.matchers();
     scope.requireKnownHost(context.configuration());
@@ -78,9 +73,6 @@ public record SilenceService(ServiceContext context) {
   }
 
   /// Silences one alert, or those with matching labels, from now on.
-  ///
-  /// @throws StorageException if the state query fails
-  /// @throws IOException if the request is invalid or the silence cannot be stored
   public SilenceView add(SilenceRequest wanted) throws IOException {
     if (wanted.comment().isBlank()) {
       throw new StorageException.InvalidArgument("a silence requires a 'comment'");
@@ -90,7 +82,6 @@ public record SilenceService(ServiceContext context) {
 
   /// Ends the silence with an ID, and returns it.
   ///
-  /// @throws StorageException if the state query fails
   /// @throws IOException if it does not exist, is defined in the configuration or cannot be removed
   public List<SilenceView> end(String id, String reason) throws IOException {
     var chosen = all().stream().filter(one -> one.id().equals(id)).toList();
@@ -102,7 +93,6 @@ public record SilenceService(ServiceContext context) {
 
   /// Ends the silences that a scope selects, and returns them.
   ///
-  /// @throws StorageException if the state query fails
   /// @throws IOException if there are none, or they cannot be removed
   public List<SilenceView> end(SilenceScope scope, String reason) throws IOException {
     var chosen = new ArrayList<Silence>();

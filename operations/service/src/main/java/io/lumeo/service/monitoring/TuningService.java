@@ -25,7 +25,6 @@ public record TuningService(
     LocalServiceContext context, BenchmarkScratchLocation place, BenchmarkLimits effort) {
   /// Compares thin pools with these chunk sizes in bytes.
   ///
-  /// @throws StorageException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
   public TuningReport chunkSize(List<Long> candidates) throws IOException {
     return benchmark(tuner -> tuner.chunkSize(place, candidates, effort));
@@ -33,7 +32,6 @@ public record TuningService(
 
   /// Measures the overhead of snapshots.
   ///
-  /// @throws StorageException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
   public TuningReport snapshotCost() throws IOException {
     return benchmark(tuner -> tuner.snapshotCost(place, effort));
@@ -41,7 +39,6 @@ public record TuningService(
 
   /// Compares volume layouts.
   ///
-  /// @throws StorageException if the benchmark fails
   /// @throws IOException if an agent is running or the results cannot be stored
   public TuningReport layout() throws IOException {
     return benchmark(tuner -> tuner.layout(place, effort));

@@ -91,7 +91,6 @@ public record AttachmentService(
   /// Attaches a volume for use as a raw device. It will never be formatted.
   ///
   /// @throws StorageException if it cannot be activated or has no address
-  /// @throws IOException if it cannot be attached
   public Path attachDevice(Volume volume) throws IOException {
     var device = attach(volume, attachment(volume, Attachment.Purpose.DEVICE));
     markUsed(volume);
@@ -103,7 +102,6 @@ public record AttachmentService(
   ///
   /// @param type null for the existing one, or else ext4
   /// @throws StorageException.Refused if it holds anything but that file system
-  /// @throws IOException if it cannot be attached, read or formatted
   public FileSystemDevice attachFileSystem(Volume volume, @Nullable FileSystemType type)
       throws IOException {
     var attachment = attachment(volume, Attachment.Purpose.MANAGED_MOUNT);
@@ -167,7 +165,6 @@ public record AttachmentService(
   /// detached again.
   ///
   /// @throws StorageException if the volume cannot be used, or something else is mounted there
-  /// @throws IOException if it cannot be attached or mounted
   public void mount(
       Volume volume, Path mountPoint, @Nullable FileSystemType type, List<String> options)
       throws IOException {
@@ -190,7 +187,6 @@ public record AttachmentService(
   /// Makes a mounted directory or the attached device of a volume appear at `target`.
   ///
   /// @throws StorageException.AlreadyExists if `target` is mounted differently
-  /// @throws IOException if it cannot be mounted
   public void bind(String uuid, Path source, Path target, boolean readOnly, List<String> options)
       throws IOException {
     var mounted = existingMount(uuid, target);
@@ -216,8 +212,6 @@ public record AttachmentService(
   }
 
   /// Whether a volume's file system has another mount than the one at `mountPoint`.
-  ///
-  /// @throws IOException if the mount table cannot be read
   public boolean isMountedElsewhere(String uuid, Path mountPoint) throws IOException {
     return ATTACHMENTS.find(uuid).stream()
         .flatMap(status -> status.mountPoints().stream())
@@ -225,8 +219,6 @@ public record AttachmentService(
   }
 
   /// Describes the mount at `path`; empty if it is not of this volume.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<MountStatus> status(String uuid, Path path) throws IOException {
     var mount = mountOf(uuid, path);
     var status = ATTACHMENTS.find(uuid).orElse(null);
@@ -266,8 +258,6 @@ public record AttachmentService(
   }
 
   /// Grows the device of an attached volume, and its file system if that is mounted writable.
-  ///
-  /// @throws IOException if either cannot be grown
   public void grow(Volume volume) throws IOException {
     ATTACHMENTS.grow(volume.uuid(), volume.sizeBytes(), true);
     changeReadOnlyView(volume.uuid(), "--set-capacity");

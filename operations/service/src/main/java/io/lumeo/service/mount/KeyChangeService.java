@@ -39,9 +39,8 @@ public record KeyChangeService(LocalServiceContext context) {
   /// Changes a key. The data is not encrypted again, and existing snapshots keep the old key.
   ///
   /// @param oldKey null for a volume that has no key yet
-  /// @throws StorageException if the volume is not encrypted or is in use elsewhere, or a key is
-  ///   wrong
-  /// @throws IOException if a key file is unusable, or the audit log cannot be written
+  /// @throws IOException if the volume is not encrypted or is in use elsewhere, or a key is wrong,
+  ///   or if a key file is unusable, or the audit log cannot be written
   public void change(StorageAddress address, @Nullable Path oldKey, Path newKey)
       throws IOException {
     var handle = context.open(address.system());
@@ -70,8 +69,7 @@ public record KeyChangeService(LocalServiceContext context) {
 
   /// As [#change], for a [RemoteVolume]. Its server sees only writes, so nothing is audited.
   ///
-  /// @throws StorageException if the volume is in use
-  /// @throws IOException if the server refuses, or a key is wrong
+  /// @throws IOException if the volume is in use, or if the server refuses, or a key is wrong
   public void changeRemote(String address, Path credentials, @Nullable Path oldKey, Path newKey)
       throws IOException {
     var target =

@@ -128,8 +128,8 @@ public record MountService(
   /// Mounts a volume, unless it is mounted there and works. One of another user's pool needs
   /// confirmation.
   ///
-  /// @throws StorageException if the volume does not exist or is in use
-  /// @throws IOException if the caller is not root or declines, or a mount step fails
+  /// @throws IOException if the volume does not exist or is in use, or if the caller is not root or
+  ///   declines, or a mount step fails
   public MountResult mount(StorageAddress address, MountOptions options) throws IOException {
     var target =
         StorageWaiter.await(
@@ -222,8 +222,8 @@ public record MountService(
   ///
   /// @param keyFile null for those that this host knows
   /// @param decrypt false to attach the ciphertext of an encrypted volume
-  /// @throws StorageException if the volume does not exist or is in use
-  /// @throws IOException if the caller is not root or declines, or it cannot be attached
+  /// @throws IOException if the volume does not exist or is in use, or if the caller is not root or
+  ///   declines, or it cannot be attached
   public MountResult attach(
       StorageAddress address, boolean readOnly, @Nullable Path keyFile, boolean decrypt)
       throws IOException {
@@ -247,7 +247,6 @@ public record MountService(
   /// @param force whether to discard cached writes if the volume's storage does not respond, or to
   ///   take it from a guest or another machine. Needs confirmation
   /// @param persistent whether to remove its line from fstab, even if it is not mounted
-  /// @throws StorageException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not attached
   public MountView unmount(String what, boolean force, boolean persistent) throws IOException {
     var match = new AttachmentResolver(context).findAttached(what);
@@ -301,8 +300,7 @@ public record MountService(
   /// Takes a volume from one holder, without unmounting anything.
   ///
   /// @param client as for [HolderService#detach]
-  /// @throws StorageException unless exactly one holder matches
-  /// @throws IOException unless `force` is set, or if the audit log is inaccessible
+  /// @throws IOException unless exactly one holder matches and `force` is set
   public MountView detachClient(String volume, @Nullable String client, boolean force)
       throws IOException {
     if (!force) {

@@ -16,7 +16,6 @@ public final class StorageWaiter {
   public interface Call<T> {
     /// Makes the call.
     ///
-    /// @throws StorageException if the storage system fails
     /// @throws IOException if this host fails
     T run() throws IOException;
   }
@@ -26,8 +25,7 @@ public final class StorageWaiter {
   /// Returns the first result of a call.
   ///
   /// @param warnings receives one line if it has to wait
-  /// @throws StorageException if the call fails for another reason, or after the timeout
-  /// @throws IOException likewise
+  /// @throws IOException if the call fails for another reason, or after the timeout
   public static <T> T await(Duration timeout, Consumer<String> warnings, Call<T> call)
       throws IOException {
     var retries = new RetryWindow(timeout, INTERVAL);

@@ -90,8 +90,7 @@ public final class PoolDirectoryMove implements Closeable {
 
   /// Copies the pool's blocks. The copy stays current afterwards.
   ///
-  /// @throws StorageException if the limit is too low
-  /// @throws IOException if the copy fails or is canceled
+  /// @throws IOException if the limit is too low, or if the copy fails or is canceled
   public CopiedPool copy(@Nullable Long bytesPerSecond, ProgressMonitor progress)
       throws IOException {
     var limiter = bytesPerSecond == null ? RateLimiter.unlimited() : RateLimiter.of(bytesPerSecond);

@@ -76,9 +76,8 @@ public record PoolMoveService(LocalServiceContext context) {
   ///
   /// @param directory new or empty; its parent must exist
   /// @param bytesPerSecond null for no limit
-  /// @throws StorageException if it is no Lumeo pool, or the move fails or is canceled
-  /// @throws IOException if the target is unsuitable
-  /// @throws InterruptedException if the thread is interrupted
+  /// @throws IOException if it is no Lumeo pool, or the move fails or is canceled, or if the target
+  ///   is unsuitable
   public PoolMoveReport move(Path directory, @Nullable Long bytesPerSecond)
       throws IOException, InterruptedException {
     var target = realPath(directory);

@@ -1,6 +1,5 @@
 package io.lumeo.service.move;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
 
@@ -10,7 +9,6 @@ public interface ServedPoolMover {
   /// Moves the served pool, and returns when its blocks are copied. The server then restarts its
   /// API and its agent, in the new directory if the move commits. NBD clients stay connected.
   ///
-  /// @throws StorageException if the request is invalid
   /// @throws IOException if the copy fails or is canceled, or another move is running
   PoolDirectoryMove.CopiedPool move(
       PoolDirectoryMove.PoolMoveRequest request, ProgressMonitor progress) throws IOException;

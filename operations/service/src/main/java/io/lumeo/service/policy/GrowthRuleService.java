@@ -52,8 +52,6 @@ public record GrowthRuleService(ServiceContext context) {
   }
 
   /// Lists the rules for volumes, in the order in which they apply.
-  ///
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<GrowthRuleView> list() throws IOException {
     return volumeRules(context.configuration()).map(GrowthRuleView::of).toList();
   }
@@ -61,7 +59,6 @@ public record GrowthRuleService(ServiceContext context) {
   /// Adds or changes the rule of a volume. Null settings keep their values or defaults.
   ///
   /// @throws StorageException if the volume does not exist, or the rule would have no effect
-  /// @throws IOException if a setting is invalid, or the configuration cannot be updated
   public GrowthRuleView set(
       StorageAddress address,
       @Nullable Integer threshold,
@@ -115,7 +112,6 @@ public record GrowthRuleService(ServiceContext context) {
   ///
   /// @param address its path is the name of the rule, or else of its volume
   /// @throws StorageException if there is no such rule
-  /// @throws IOException if the configuration cannot be updated
   public GrowthRuleView remove(StorageAddress address, String reason) throws IOException {
     var store = context.configurationStore(address.system());
     synchronized (store.monitor()) {

@@ -30,9 +30,6 @@ import org.jspecify.annotations.Nullable;
 /// Runs the agent's periodic work on demand: growth, trims and retention.
 public record MaintenanceService(LocalServiceContext context) {
   /// Applies the growth rules.
-  ///
-  /// @throws IOException if the configuration or the state database cannot be read
-  /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> grow() throws IOException, InterruptedException {
     var configuration = context.configuration();
     try (var session = context.workspace(Optional.of(configuration))) {
@@ -54,7 +51,6 @@ public record MaintenanceService(LocalServiceContext context) {
   /// Runs one configured trim, or all.
   ///
   /// @throws IOException if no trim matches or the state is inaccessible
-  /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> trim(@Nullable String name)
       throws IOException, InterruptedException {
     var configuration = context.configuration();
@@ -69,10 +65,8 @@ public record MaintenanceService(LocalServiceContext context) {
   /// Moves the snapshots that policies no longer keep to the trash, after confirmation.
   ///
   /// @param address its path is one policy, which may have been removed, or empty for all
-  /// @throws StorageException if the selected system fails
   /// @throws IOException if the policy does not exist, the caller declines, or the state is
   ///   inaccessible
-  /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> prune(StorageAddress address)
       throws IOException, InterruptedException {
     var policy = address.path().isEmpty() ? null : address.path();

@@ -45,8 +45,6 @@ public record PolicyRunService(ServiceContext context) {
   /// left to the agent, but an unusable destination is a failure.
   ///
   /// @throws StorageException if the policy does not exist
-  /// @throws IOException if the configuration or the state database cannot be read
-  /// @throws InterruptedException if the thread is interrupted
   public PolicyRunResult run(String id) throws IOException, InterruptedException {
     var configuration = context.configuration();
     var policy = ResolvedPolicy.of(configuration.policy(id));
@@ -116,7 +114,6 @@ public record PolicyRunService(ServiceContext context) {
   /// policy's retention, after confirmation.
   ///
   /// @throws StorageException if the policy does not exist or a destination is inaccessible
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public List<Adoption> adopt(String id) throws IOException {
     var configuration = context.configuration();
     return new PolicyDestinations(
@@ -126,7 +123,6 @@ public record PolicyRunService(ServiceContext context) {
 
   /// Whether each snapshot is kept and why, by one policy or by all.
   ///
-  /// @throws StorageException if the only host is unreachable
   /// @throws IOException if the policy does not exist or the configuration cannot be read
   public HostResults<RetentionExplanation.Line> retention(@Nullable String id) throws IOException {
     var configuration = context.configuration();
@@ -155,9 +151,6 @@ public record PolicyRunService(ServiceContext context) {
   }
 
   /// Explains the current decision of each growth rule.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<GrowthStatus> growth() throws IOException {
     var configuration = context.configuration();
     return context.collectFromHosts(
@@ -165,9 +158,6 @@ public record PolicyRunService(ServiceContext context) {
   }
 
   /// Explains the growth rules, and the pools that no rule covers but that extend themselves.
-  ///
-  /// @throws StorageException if the selected system fails
-  /// @throws IOException if the configuration or the state database cannot be read
   public HostResults<AutoExtendExplanation> explainGrowth() throws IOException {
     var configuration = context.configuration();
     return context.collectFromHosts(

@@ -110,15 +110,11 @@ public record PolicyService(ServiceContext context) {
   public interface PolicyEdit {
     /// Applies the edit.
     ///
-    /// @throws StorageException if the policy cannot be edited
     /// @throws IOException if the caller declines or lacks permission
     EditedSources of(PolicyEditor editor) throws IOException;
   }
 
   /// Lists the policies.
-  ///
-  /// @throws StorageException if the state query fails
-  /// @throws IOException if the configuration or the state database cannot be read
   public List<PolicySummary> list() throws IOException {
     var configuration = context.configuration();
     var backups = new BackupCatalog(configuration.state(), context::warn).read().lastBackups();
@@ -134,7 +130,6 @@ public record PolicyService(ServiceContext context) {
   /// Describes a policy.
   ///
   /// @throws StorageException if it does not exist
-  /// @throws IOException if the configuration or the state database cannot be read
   public PolicyDetails details(String id) throws IOException {
     return details(find(context.configuration(), id), status(id));
   }
@@ -142,7 +137,6 @@ public record PolicyService(ServiceContext context) {
   /// The last run and the state of the copies.
   ///
   /// @throws StorageException if the policy does not exist
-  /// @throws IOException if the configuration or the state database cannot be read
   public PolicyStatus status(String id) throws IOException {
     var configuration = context.configuration();
     var policy = configuration.policy(id);
@@ -152,7 +146,6 @@ public record PolicyService(ServiceContext context) {
   /// The next `count` runs of one policy, or of each enabled one, the soonest first.
   ///
   /// @throws StorageException if the policy does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<UpcomingPolicyRun> nextRuns(@Nullable String id, int count) throws IOException {
     var configuration = context.configuration();
     var all =
@@ -176,7 +169,6 @@ public record PolicyService(ServiceContext context) {
   /// @param id null to derive it from the first volume
   /// @param volumes addresses or patterns, all in one configuration
   /// @throws StorageException if a volume does not exist or the ID is in use
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult add(
       @Nullable String id, List<StorageAddress> volumes, PolicyChange settings, String reason)
       throws IOException {
@@ -196,7 +188,6 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @param volumes empty to keep its volumes
   /// @throws StorageException if the policy or a volume does not exist
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult change(
       String id, List<StorageAddress> volumes, PolicyChange settings, String reason)
       throws IOException {
@@ -210,7 +201,6 @@ public record PolicyService(ServiceContext context) {
   /// Pauses or resumes a policy. Idempotent.
   ///
   /// @throws StorageException if the policy does not exist
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult pause(String id, boolean paused, String reason) throws IOException {
     return edit(
         context.configurationStore(""),
@@ -225,7 +215,6 @@ public record PolicyService(ServiceContext context) {
   /// Removes a policy, after confirmation. Its snapshots stay.
   ///
   /// @throws StorageException if the policy does not exist
-  /// @throws IOException if the caller declines or the configuration cannot be updated
   public PolicyEditResult remove(String id, String reason) throws IOException {
     return edit(
         context.configurationStore(""),
@@ -245,9 +234,6 @@ public record PolicyService(ServiceContext context) {
   }
 
   /// Validates an edit and, unless this is a dry run, activates it.
-  ///
-  /// @throws StorageException if the edit is rejected
-  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult edit(ConfigurationStore store, String reason, PolicyEdit edit)
       throws IOException {
     synchronized (store.monitor()) {

@@ -71,7 +71,6 @@ public final class LibvirtHostService {
   /// @param gatewaySocket that of the packaged gateway, if there is one
   /// @param allowFreeze whether to add the server to the group `libvirt`; false never removes it
   /// @throws IOException if libvirt or a socket is missing, or a file or command fails
-  /// @throws InterruptedException if the thread is interrupted
   public PreparedHost prepare(
       Optional<Path> serverSocket, Optional<Path> gatewaySocket, boolean allowFreeze)
       throws IOException, InterruptedException {
@@ -121,8 +120,6 @@ public final class LibvirtHostService {
   }
 
   /// Returns whether a preparation of this host has opened a directory to a user.
-  ///
-  /// @throws IOException if its record is unreadable
   public static boolean hasOpened(Path directory, String user) throws IOException {
     var file = ETC.resolve(ACCESS_LISTS);
     return Files.exists(file) && Files.readString(file).contains(accessList(directory, user));

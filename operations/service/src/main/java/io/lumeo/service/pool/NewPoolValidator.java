@@ -44,8 +44,6 @@ public final class NewPoolValidator {
   }
 
   /// The disk space that a new pool would have for data, in bytes.
-  ///
-  /// @throws IOException if the settings are invalid
   public static long freeBytes(Path directory, PoolSpec spec) throws IOException {
     var files = PoolFiles.in(directory);
     return Math.max(

@@ -78,9 +78,6 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
   }
 
   /// The dm-thin status line, from the pool's server if one runs.
-  ///
-  /// @throws StorageException if the server is unreachable or returns an error
-  /// @throws IOException if the pool cannot be opened
   public PoolStatusLineView status() throws IOException {
     pool.rejectCluster();
     var server =

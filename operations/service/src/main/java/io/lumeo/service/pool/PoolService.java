@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
 public record PoolService(ServiceContext context) {
 
   /// Changes one property of a pool or volume group, in a single plan.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult update(StorageAddress pool, PoolUpdateRequest wanted) throws IOException {
     return ChangeRunner.runOne(
         context,
@@ -33,9 +30,6 @@ public record PoolService(ServiceContext context) {
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult extend(
       StorageAddress pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
       throws IOException {
@@ -48,8 +42,6 @@ public record PoolService(ServiceContext context) {
   /// Changes the settings of a thin pool, in as many plans as its driver needs.
   ///
   /// @param summary for the report
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult configure(StorageAddress pool, PoolUpdateRequest settings, String summary)
       throws IOException {
     return ChangeRunner.run(
@@ -67,8 +59,6 @@ public record PoolService(ServiceContext context) {
   ///
   /// @param settings may contain only the maximum size; without one, the pool keeps its maximum
   /// @param thresholdPercent 0 to disable
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult autoExtend(
       StorageAddress pool, PoolUpdateRequest settings, int thresholdPercent, int stepPercent)
       throws IOException {
@@ -79,9 +69,6 @@ public record PoolService(ServiceContext context) {
   }
 
   /// Sends a dm-thin message, such as `create_thin 0`.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult sendMessage(StorageAddress pool, String message) throws IOException {
     return ChangeRunner.run(
         context,
@@ -96,7 +83,6 @@ public record PoolService(ServiceContext context) {
   /// Resets the error counts of a pool's disk.
   ///
   /// @throws StorageException if the pool does not exist or counts no errors
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult clearErrors(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
         context,

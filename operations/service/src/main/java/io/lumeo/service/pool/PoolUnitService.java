@@ -61,7 +61,6 @@ public final class PoolUnitService {
   /// @param options more arguments for the server
   /// @throws StorageException.Busy if another process serves the pool
   /// @throws IOException if there is no pool, or the server does not start
-  /// @throws InterruptedException if the thread is interrupted
   public InstalledUnit install(Path directory, Path launcher, List<String> options)
       throws IOException, InterruptedException {
     PoolDirectoryLocator.rejectCluster(directory);
@@ -94,7 +93,6 @@ public final class PoolUnitService {
   /// Stops and removes the unit, and returns its name. The pool stays, and need not exist.
   ///
   /// @throws IOException if there is no such unit, a volume is attached, or systemd fails
-  /// @throws InterruptedException if the thread is interrupted
   public String uninstall(Path directory) throws IOException, InterruptedException {
     var pool =
         Files.exists(directory) ? directory.toRealPath() : directory.toAbsolutePath().normalize();

@@ -16,33 +16,21 @@ import java.util.function.Function;
 /// Maintains volume groups and their thin pools.
 public record VolumeGroupService(ServiceContext context) {
   /// Adds blank block devices.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult addDevices(StorageAddress group, List<String> devices) throws IOException {
     return onGroup(group, uuid -> new Change.AddDevices(uuid, List.copyOf(devices)));
   }
 
   /// Restores the metadata from the backup with this file name, after confirmation.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult restoreMetadata(StorageAddress group, String backup) throws IOException {
     return onGroup(group, uuid -> new Change.RestoreGroupMetadata(uuid, backup));
   }
 
   /// Runs a maintenance task that applies to a whole group.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult maintain(StorageAddress group, MaintenanceTask task) throws IOException {
     return onGroup(group, uuid -> new Change.Maintain(uuid, task));
   }
 
   /// Has dmeventd monitor a thin pool or a classic snapshot.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult monitor(StorageAddress address) throws IOException {
     var path = address.path();
     return ChangeRunner.runOne(
@@ -55,9 +43,6 @@ public record VolumeGroupService(ServiceContext context) {
   }
 
   /// Creates a thin pool.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult createThinPool(StorageAddress group, ThinPoolSpec pool)
       throws IOException {
     return onGroup(
@@ -76,9 +61,6 @@ public record VolumeGroupService(ServiceContext context) {
   }
 
   /// Rebuilds the metadata of an inactive thin pool, after confirmation.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult repairThinPool(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
         context,

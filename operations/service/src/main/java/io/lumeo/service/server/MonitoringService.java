@@ -60,9 +60,6 @@ public record MonitoringService(AgentFacade managed) {
   /// Applies a remedy of an alert.
   ///
   /// @throws StorageException.Busy if the alert no longer offers this remedy
-  /// @throws StorageException if the storage system cannot be reached or rejects the request
-  /// @throws IOException if the configuration or the state database cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
   public AppliedRemedy applyRemedy(ServerServiceContext context, Alert alert, String id)
       throws IOException, InterruptedException {
     var remedy =
@@ -91,8 +88,6 @@ public record MonitoringService(AgentFacade managed) {
   }
 
   /// At most `points` samples of a pool or volume, and its forecast for half that period.
-  ///
-  /// @throws IOException if the samples cannot be read
   public TimeSeriesView series(
       String system,
       String uuid,
@@ -115,22 +110,16 @@ public record MonitoringService(AgentFacade managed) {
   }
 
   /// Searches the audit log.
-  ///
-  /// @throws IOException if it cannot be read
   public List<AuditRecord> searchAudit(AuditQuery query) throws IOException {
     return managed.state().audit().search(query);
   }
 
   /// Searches the audit log for [one record for each operation][AuditSummary].
-  ///
-  /// @throws IOException if it cannot be read
   public List<AuditRecord> summarizeAudit(AuditQuery query) throws IOException {
     return AuditSummary.search(this::searchAudit, query);
   }
 
   /// Verifies the audit log's hash chain.
-  ///
-  /// @throws IOException if the log cannot be read
   public AuditChainStatus verifyAudit() throws IOException {
     return managed.state().audit().verify();
   }
@@ -143,7 +132,6 @@ public record MonitoringService(AgentFacade managed) {
   /// Creates and stores a report.
   ///
   /// @param name of a configured report; empty for everything
-  /// @throws IOException if the report cannot be written
   public GeneratedReport createReport(Optional<String> name, Duration period) throws IOException {
     return managed.watch().generateReport(name, period, managed.now());
   }

@@ -49,7 +49,6 @@ public final class RemoteDriverService {
 
   /// The driver-specific properties of a pool or volume.
   ///
-  /// @throws StorageException if it cannot be read
   /// @throws IOException if the system is not the served pool
   public DriverDetails details(String name, String uuid) throws IOException {
     return new DriverDetails(system(name).details(uuid));
@@ -57,7 +56,6 @@ public final class RemoteDriverService {
 
   /// The unmodified extents of a snapshot.
   ///
-  /// @throws StorageException if it cannot be read
   /// @throws IOException if the system is not the served pool
   public UnmodifiedExtents unmodified(String name, String uuid) throws IOException {
     return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
@@ -65,7 +63,6 @@ public final class RemoteDriverService {
 
   /// The first mappings in a range of a volume.
   ///
-  /// @throws StorageException if the volume cannot be accessed
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.MappingPage mappings(String name, String uuid, VolumeRange range)
       throws IOException {
@@ -77,7 +74,6 @@ public final class RemoteDriverService {
 
   /// The checksums of a volume's data on the disk. The reading counts as a scrub of the pool.
   ///
-  /// @throws StorageException if the volume cannot be accessed
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.ChecksumList checksums(
       String name, String uuid, RemoteDriverMessages.ChecksumRequest request) throws IOException {
@@ -89,7 +85,6 @@ public final class RemoteDriverService {
 
   /// Rewrites damaged sectors of a volume.
   ///
-  /// @throws StorageException if the volume cannot be accessed
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.DataRepairResult repair(String name, String uuid, DataRepair repair)
       throws IOException {
@@ -98,7 +93,6 @@ public final class RemoteDriverService {
 
   /// The interrupted plans.
   ///
-  /// @throws StorageException if the journal cannot be read
   /// @throws IOException if the system is not the served pool
   public UnfinishedPlans unfinished(String name) throws IOException {
     return new UnfinishedPlans(system(name).unfinishedPlans());
@@ -107,7 +101,6 @@ public final class RemoteDriverService {
   /// Returns one page of a system's inventory. A page has all pools, and the next volumes by name.
   ///
   /// @param isPolled whether the agent's last poll may answer
-  /// @throws StorageException if the pool cannot be read
   /// @throws IOException if the system is not the served pool
   public InventoryPage inventory(String name, String after, int limit, boolean isPolled)
       throws IOException {
@@ -124,7 +117,6 @@ public final class RemoteDriverService {
 
   /// Plans a change and caches the plan.
   ///
-  /// @throws StorageException if the change is rejected
   /// @throws IOException if the system is not the served pool
   public Plan plan(String name, Change change) throws IOException {
     var plan = system(name).planFromCachedState(change);
@@ -140,7 +132,6 @@ public final class RemoteDriverService {
   /// Applies a cached plan. The client has already enforced the owner's rules.
   ///
   /// @throws StorageException if the plan is unknown or stale, or fails
-  /// @throws IOException if the audit log cannot be written
   public PlanOutcome apply(
       ServerServiceContext context, String name, String id, Optional<String> verb)
       throws IOException {
@@ -168,9 +159,6 @@ public final class RemoteDriverService {
   }
 
   /// Completes or rolls back an interrupted plan. Succeeds if it has ended already.
-  ///
-  /// @throws StorageException if a step fails
-  /// @throws IOException if the audit log cannot be written
   public PlanOutcome recover(ServerServiceContext context, String name, String id, boolean finish)
       throws IOException {
     var system = system(name);

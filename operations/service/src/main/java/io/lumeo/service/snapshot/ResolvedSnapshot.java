@@ -3,7 +3,6 @@ package io.lumeo.service.snapshot;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
-import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
@@ -31,9 +30,6 @@ public record ResolvedSnapshot(
     String name) {
   /// Opens the system of an address, and finds the snapshot or volume in it. Refuses an incomplete
   /// copy, and warns of a diverged one.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref) throws IOException {
     var system = context.open(ref.system());
     var names = system.resolverFactory().apply(system.host().system().inventory());

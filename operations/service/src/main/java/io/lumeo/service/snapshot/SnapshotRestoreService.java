@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 /// Restores data from a snapshot: files, or a new volume.
 public record SnapshotRestoreService(ServiceContext context) {
   /// Restores a snapshot to a new volume.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotOperationResults toNewVolume(StorageAddress address, String name)
       throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
@@ -46,8 +43,6 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
   /// @param keepsPrivileges whether to keep setuid bits, file capabilities and device nodes
   /// @throws StorageException if the snapshot cannot be mounted or the directory is unusable
-  /// @throws IOException if the audit log cannot be written
-  /// @throws InterruptedException if the thread is interrupted
   public SnapshotOperationResults files(
       StorageAddress address, List<String> files, @Nullable String to, boolean keepsPrivileges)
       throws IOException, InterruptedException {
@@ -61,7 +56,6 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// Copies one regular file of a snapshot into an existing file on this machine. Requires root.
   ///
   /// @throws StorageException if the snapshot or file does not exist
-  /// @throws IOException if the snapshot cannot be mounted
   public void download(StorageAddress address, String path, Path file) throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration());

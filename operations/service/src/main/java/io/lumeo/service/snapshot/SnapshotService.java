@@ -30,9 +30,6 @@ import org.jspecify.annotations.Nullable;
 /// Creates, holds, verifies and rolls back to snapshots.
 public record SnapshotService(ServiceContext context) {
   /// Creates one snapshot, or several atomically.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult create(String system, List<SnapshotSpec> wanted) throws IOException {
     return ChangeRunner.run(
         context,
@@ -65,9 +62,6 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Rolls a volume back, after confirmation.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult rollBack(RollbackSpec wanted) throws IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
   }
@@ -76,7 +70,6 @@ public record SnapshotService(ServiceContext context) {
   /// prompt, and a refusal or failure is a result.
   ///
   /// @throws StorageException if the snapshot or its volume does not exist
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public SnapshotOperationResults rollBackAsRestore(StorageAddress address, boolean keepSnapshot)
       throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
@@ -99,9 +92,6 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Extends the store of a classic snapshot.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult extendStore(StorageAddress address, SizeChange size) throws IOException {
     return ChangeRunner.runOne(
         context,
@@ -117,8 +107,6 @@ public record SnapshotService(ServiceContext context) {
   /// The ranges in which a snapshot differs from an older one.
   ///
   /// @param since a snapshot of the same system; null for all ranges that hold data
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<ChangedExtent> changes(StorageAddress address, @Nullable String since)
       throws IOException {
     return context.read(
@@ -130,9 +118,6 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// At most `limit` of these ranges, from a byte offset on.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<ChangedExtent> changes(
       StorageAddress address, @Nullable String since, long offset, int limit) throws IOException {
     return context.read(
@@ -147,9 +132,6 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Protects a snapshot from deletion until the holder releases it.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotOperationResults hold(StorageAddress address, String holder) throws IOException {
     return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
   }
@@ -158,8 +140,6 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @param isImplied whether the holder is only a default; it is then an error if only others hold
   ///   the snapshot
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotOperationResults release(StorageAddress address, String holder, boolean isImplied)
       throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
@@ -174,8 +154,6 @@ public record SnapshotService(ServiceContext context) {
   /// @param sentinels files that it must contain
   /// @param manifest a file in it with SHA-256 checksums
   /// @throws StorageException if the snapshot does not exist
-  /// @throws IOException if the audit log cannot be written
-  /// @throws InterruptedException if the thread is interrupted
   public SnapshotOperationResults verify(
       StorageAddress address, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {

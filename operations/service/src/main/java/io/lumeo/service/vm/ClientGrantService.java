@@ -62,7 +62,6 @@ public record ClientGrantService(ServiceContext context) {
   /// has a grant keeps its credentials.
   ///
   /// @throws StorageException if the volume cannot be granted with this certificate
-  /// @throws IOException if the request is invalid, or the CA or the audit log is inaccessible
   public ClientGrantResult grant(StorageAddress address, ClientGrantSpec spec) throws IOException {
     return apply(address, spec, null);
   }
@@ -71,8 +70,6 @@ public record ClientGrantService(ServiceContext context) {
   ///
   /// @param directory null for a client that already has a grant
   /// @throws StorageException if the volume cannot be granted with these credentials
-  /// @throws IOException if the request is invalid, or the directory, the CA or the audit log is
-  ///   inaccessible
   public ClientGrantResult grant(
       StorageAddress address, ClientGrantSpec spec, @Nullable Path directory) throws IOException {
     if (directory != null) {
@@ -100,7 +97,6 @@ public record ClientGrantService(ServiceContext context) {
   ///
   /// @param directory the client's credentials directory; null for libvirt's
   /// @throws StorageException if the client has no grant, or no server listens on TCP
-  /// @throws IOException if the configuration or the CA is unreadable
   public RemoteVolumeExport export(StorageAddress address, String client, @Nullable Path directory)
       throws IOException {
     var point = RemoteAccessPoint.of(context.open(address.system()).host());

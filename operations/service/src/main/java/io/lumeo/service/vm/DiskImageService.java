@@ -67,7 +67,6 @@ public record DiskImageService(LocalServiceContext context) {
   ///
   /// @param pool its path may be empty if the system has only one thin pool
   /// @param format null to take it from the file's extension, or for `.img` from its header
-  /// @throws StorageException if the volume is rejected, or the transfer fails
   /// @throws IOException if the image is invalid or refers to other files
   public ChangeSetResult importImage(
       Path file, @Nullable ImageFormat format, StorageAddress pool, String name)
@@ -128,8 +127,8 @@ public record DiskImageService(LocalServiceContext context) {
   /// read. The file appears when it is complete.
   ///
   /// @param format null to take it from the file's extension
-  /// @throws StorageException if the volume does not exist, or the transfer fails
-  /// @throws IOException if the file exists or cannot be written
+  /// @throws IOException if the volume does not exist, or the transfer fails, or if the file exists
+  ///   or cannot be written
   public ExportedImage exportImage(StorageAddress address, Path path, @Nullable ImageFormat format)
       throws IOException {
     var actualFormat = format == null ? ImageFormat.ofExtension(path) : format;

@@ -41,7 +41,6 @@ public record GuestDiskService(LocalServiceContext context) {
   /// @param uri the libvirt connection; a disk on a Unix socket needs a domain on this machine
   /// @throws StorageException.PartiallyApplied if only the volume has grown
   /// @throws StorageException if the domain has no such disk, or the change is rejected
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult grow(
       StorageAddress address, @Nullable SizeChange size, String uri, String domainName)
       throws IOException {

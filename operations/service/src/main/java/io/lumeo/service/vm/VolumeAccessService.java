@@ -58,7 +58,6 @@ public record VolumeAccessService(ServiceContext context) {
   /// Lists the grants of a volume.
   ///
   /// @throws StorageException if the volume does not exist
-  /// @throws IOException if the configuration or the CA is unreadable
   public VolumeGrantList list(StorageAddress address) throws IOException {
     var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
     var point = RemoteAccessPoint.find(context.open(address.system()).host());
@@ -71,7 +70,6 @@ public record VolumeAccessService(ServiceContext context) {
   /// Lets a user or group read and write a volume. Warns if this machine would not let them.
   ///
   /// @throws StorageException if the volume does not exist or is not served over NBD
-  /// @throws IOException if the name is invalid, or the audit log cannot be written
   public ChangeSetResult grant(StorageAddress address, Grantee grantee) throws IOException {
     grantee.validate();
     return ChangeRunner.run(
@@ -94,7 +92,6 @@ public record VolumeAccessService(ServiceContext context) {
   ///
   /// @param allVolumes whether to remove the grantee's other grants in the system too
   /// @throws StorageException if the volume or the grant does not exist
-  /// @throws IOException if the audit log cannot be written
   public ChangeSetResult revoke(StorageAddress address, Grantee grantee, boolean allVolumes)
       throws IOException {
     return ChangeRunner.run(

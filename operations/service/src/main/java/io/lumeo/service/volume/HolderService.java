@@ -23,7 +23,6 @@ public record HolderService(ServiceContext context) {
   /// @param client as for [VolumeHolder#matches]; null for the only holder, or the writer among
   ///   guests
   /// @throws StorageException unless exactly one holder matches
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult detach(VolumeLookup ref, @Nullable String client) throws IOException {
     return update(ref, Change.HolderAction.DETACH, client);
   }
@@ -32,7 +31,6 @@ public record HolderService(ServiceContext context) {
   ///
   /// @param client as for [#detach]
   /// @throws StorageException unless exactly one blocked guest matches
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult unblock(VolumeLookup ref, @Nullable String client) throws IOException {
     return update(ref, Change.HolderAction.UNBLOCK, client);
   }
@@ -40,7 +38,6 @@ public record HolderService(ServiceContext context) {
   /// Reserves a volume for attachments through one gateway, until that node is detached.
   ///
   /// @throws StorageException.Busy if it has another writer
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public void publish(VolumeLookup ref, String node) throws IOException {
     ChangeRunner.run(
         context,

@@ -54,9 +54,6 @@ public record ProvisioningService(ServiceContext context) {
       @Nullable String keyFile) {}
 
   /// The volumes and snapshots outside the trash.
-  ///
-  /// @throws StorageException if the system cannot be read
-  /// @throws IOException if the configuration is unreadable or invalid
   public List<Volume> list() throws IOException {
     return names().inventory().volumes().stream()
         .filter(volume -> !VolumeNameResolver.isTrashed(volume))
@@ -64,17 +61,11 @@ public record ProvisioningService(ServiceContext context) {
   }
 
   /// Looks up a volume or snapshot by its UUID.
-  ///
-  /// @throws StorageException if the system cannot be read
-  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<Volume> find(String uuid) throws IOException {
     return list().stream().filter(volume -> volume.uuid().equals(uuid)).findFirst();
   }
 
   /// Looks up a volume or snapshot by any of its names, such as `db@monday`.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public Volume resolve(String name) throws IOException {
     return names().volumeOrSnapshot(name);
   }
@@ -82,7 +73,6 @@ public record ProvisioningService(ServiceContext context) {
   /// Looks up a thin pool by its name or UUID, or the only one if `name` is empty.
   ///
   /// @throws StorageException if there is no such pool, or there are several
-  /// @throws IOException if the configuration is unreadable or invalid
   public Pool pool(String name) throws IOException {
     var names = names();
     return name.isEmpty()
@@ -93,7 +83,6 @@ public record ProvisioningService(ServiceContext context) {
   /// Creates a volume or clone. If a clone cannot be grown to the requested size, it is deleted.
   ///
   /// @throws StorageException if the name is taken, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public Volume create(ProvisioningSpec wanted) throws IOException {
     var volumes = new VolumeService(context);
     var source = wanted.source();
@@ -171,9 +160,6 @@ public record ProvisioningService(ServiceContext context) {
   }
 
   /// Grows a volume, but not its file system, to at least this [usable size][#usableBytes].
-  ///
-  /// @throws StorageException if the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public Volume grow(Volume volume, long sizeBytes) throws IOException {
     long missingBytes = sizeBytes - usableBytes(volume);
     if (missingBytes <= 0) {
@@ -194,7 +180,6 @@ public record ProvisioningService(ServiceContext context) {
   /// @param name is adjusted to the pool's naming rules
   /// @param tags the tags for the snapshot of each volume
   /// @throws StorageException if the name is taken, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public void snapshot(List<Volume> volumes, String name, Function<Volume, List<String>> tags)
       throws IOException {
     var valid = names().inventory().snapshotNames(volumes.getFirst().pool()).sanitize(name);
@@ -214,9 +199,6 @@ public record ProvisioningService(ServiceContext context) {
   }
 
   /// Adds and removes tags in one change, unless they are already as requested.
-  ///
-  /// @throws StorageException if the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public void retag(Volume volume, List<String> add, List<String> remove) throws IOException {
     var missing = add.stream().filter(tag -> !volume.tags().contains(tag)).toList();
     var present =
@@ -235,7 +217,6 @@ public record ProvisioningService(ServiceContext context) {
   /// Deletes a volume or snapshot permanently. Its snapshots and clones remain.
   ///
   /// @throws StorageException if it is held or in use, or the change fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public void delete(Volume volume) throws IOException {
     new TrashService(context).delete(List.of(lookup(volume)));
   }

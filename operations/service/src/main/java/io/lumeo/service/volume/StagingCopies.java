@@ -18,8 +18,6 @@ import java.util.UUID;
 public record StagingCopies(ServiceContext context, SnapshotCopier.ChangeApplier changes) {
   /// Begins the copy for a new volume, and returns its UUID. It replaces that of an earlier
   /// attempt, whose process was killed.
-  ///
-  /// @throws StorageException if a change is rejected or fails
   public String begin(SnapshotCopyTarget target, String name, long sizeBytes)
       throws StorageException {
     var system = target.host().system();

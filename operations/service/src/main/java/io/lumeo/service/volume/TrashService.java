@@ -32,8 +32,6 @@ public record TrashService(ServiceContext context) {
   /// Moves volumes of one system to the trash. Nothing is changed unless all are found.
   ///
   /// @param keepFor null for seven days
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
       throws IOException {
     var time = Objects.requireNonNullElse(keepFor, Change.Trash.DEFAULT_RETENTION);
@@ -55,9 +53,6 @@ public record TrashService(ServiceContext context) {
 
   /// Deletes volumes of one system permanently, after confirmation. Nothing is changed unless all
   /// are found.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult delete(List<VolumeLookup> refs) throws IOException {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
@@ -68,9 +63,6 @@ public record TrashService(ServiceContext context) {
 
   /// Describes the space that the deletions of a dry run would free together; empty unless all are
   /// of snapshots.
-  ///
-  /// @throws StorageException if the system cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<String> describeFreedSpace(String system, ChangeSetResult dryRun)
       throws IOException {
     var changes = dryRun.results().stream().map(result -> result.plan().change()).toList();
@@ -80,9 +72,6 @@ public record TrashService(ServiceContext context) {
   }
 
   /// Restores a volume from the trash under its former name.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult restore(StorageAddress address) throws IOException {
     return ChangeRunner.run(
         context,
@@ -97,8 +86,6 @@ public record TrashService(ServiceContext context) {
   /// Deletes a volume in the trash permanently, after confirmation.
   ///
   /// @param early whether to do so before its retention time is over
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult purge(StorageAddress address, boolean early) throws IOException {
     return ChangeRunner.run(
         context,
@@ -107,9 +94,6 @@ public record TrashService(ServiceContext context) {
   }
 
   /// Empties the trash after one confirmation. The report has no results if it is empty already.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult purgeAll(String system) throws IOException {
     var inventory = context.read(system, (_, names) -> names.inventory());
     var trash = inventory.volumes().stream().filter(VolumeNameResolver::isTrashed).toList();

@@ -32,9 +32,6 @@ import org.jspecify.annotations.Nullable;
 /// Creates and changes volumes. Methods that take a [VolumeLookup] also apply to snapshots.
 public record VolumeService(ServiceContext context) {
   /// Creates an empty volume.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult create(VolumeSpec wanted) throws IOException {
     return wanted.keyFile() == null ? createInDriver(wanted) : createEncrypted(wanted);
   }
@@ -42,7 +39,6 @@ public record VolumeService(ServiceContext context) {
   /// Creates an empty encrypted volume. Without a key file, it gets its key when it is first
   /// attached.
   ///
-  /// @throws StorageException if the change is rejected or fails
   /// @throws IOException if the key is unusable, or the audit log is inaccessible
   public ChangeSetResult createEncrypted(VolumeSpec wanted) throws IOException {
     var pool =
@@ -89,9 +85,6 @@ public record VolumeService(ServiceContext context) {
   }
 
   /// Creates a writable clone.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult createClone(CloneSpec wanted) throws IOException {
     VolumeAccessSettings.requireNoneIn(wanted.tags());
     return change(
@@ -121,8 +114,6 @@ public record VolumeService(ServiceContext context) {
   ///
   /// @param updatesReferences whether the settings and fstab lines that name it follow; false if
   ///   another volume is to take its place
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration, fstab or the audit log is inaccessible
   public ChangeSetResult rename(VolumeLookup ref, String newName, boolean updatesReferences)
       throws IOException {
     var references = new ArrayList<VolumeReferences>();
@@ -153,8 +144,6 @@ public record VolumeService(ServiceContext context) {
   /// given.
   ///
   /// @param quotaBytes 0 for no limit
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult set(
       VolumeLookup ref,
       @Nullable TagEdit tags,
@@ -167,34 +156,22 @@ public record VolumeService(ServiceContext context) {
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
   /// Shrinking needs confirmation.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult resize(VolumeLookup ref, ResizeSpec wanted) throws IOException {
     return change(
         ref, (_, volume) -> resizeChanges(ref, IncompleteCopyValidator.check(volume), wanted));
   }
 
   /// Returns unused blocks to the pool.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult trim(VolumeLookup ref) throws IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
   }
 
   /// Creates or removes the block device of a volume.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult activate(VolumeLookup ref, boolean active) throws IOException {
     return changeComplete(ref, uuid -> new Change.Activate(uuid, active));
   }
 
   /// Lets a volume be activated with its volume group.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult autoActivate(VolumeLookup ref) throws IOException {
     return changeComplete(ref, uuid -> new Change.Maintain(uuid, MaintenanceTask.AUTOACTIVATE));
   }
@@ -202,24 +179,16 @@ public record VolumeService(ServiceContext context) {
   /// Opens an encrypted volume.
   ///
   /// @param keyFile on the host; null for the one used last
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult unlock(VolumeLookup ref, @Nullable String keyFile) throws IOException {
     return changeComplete(ref, uuid -> new Change.Unlock(uuid, keyFile));
   }
 
   /// Closes an encrypted volume.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult lock(VolumeLookup ref) throws IOException {
     return changeComplete(ref, Change.Lock::new);
   }
 
   /// Explains the space that a volume uses.
-  ///
-  /// @throws StorageException if the system cannot be read or the object does not exist
-  /// @throws IOException if the configuration is unreadable or invalid
   public SpaceUsageExplanation explain(VolumeLookup ref) throws IOException {
     return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
   }

@@ -13,8 +13,6 @@ public final class ScaleBenchmark {
   private ScaleBenchmark() {}
 
   /// Measures files.
-  ///
-  /// @throws IOException if a node fails
   public static List<BenchmarkResult> files(Path root, Path scratch)
       throws IOException, InterruptedException {
     return FileScaleBenchmark.run(root, scratch);
@@ -23,7 +21,6 @@ public final class ScaleBenchmark {
   /// Measures volumes, extents and datanodes.
   ///
   /// @param root the repository, which provides a master's JVM options
-  /// @throws IOException if a master fails
   public static List<BenchmarkResult> volumes(Path root, Path scratch)
       throws IOException, InterruptedException {
     var results = new ArrayList<>(RequestCostBenchmark.run());

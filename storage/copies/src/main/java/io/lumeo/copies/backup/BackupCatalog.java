@@ -152,14 +152,11 @@ public final class BackupCatalog {
   /// `config` file.
   ///
   /// @return empty if the store has no repository
-  /// @throws StorageException if the store is inaccessible
   public static Optional<String> idOf(ObjectStore store) throws StorageException {
     return store.getRange("config", 0, 4096).map(config -> ResticId.of(config).toString());
   }
 
   /// Reads the catalog. It is empty if there is none that the caller can read.
-  ///
-  /// @throws StorageException if the read fails
   public Contents read() throws StorageException {
     if (!Files.isReadable(directory.resolve(FILE))) {
       return empty();
@@ -211,8 +208,6 @@ public final class BackupCatalog {
   }
 
   /// Expects a repository or pool at an address, in addition to earlier ones: disks may rotate.
-  ///
-  /// @throws StorageException if the catalog cannot be read
   public void remember(String address, String id) throws StorageException {
     edit(contents -> {
       var ids = new TreeSet<>(contents.destinations.getOrDefault(address, new TreeSet<>()));
@@ -228,7 +223,6 @@ public final class BackupCatalog {
   /// @param present the backups in the repository
   /// @param predecessors backups of other writers that are known to have earlier states of the same
   ///   data
-  /// @throws StorageException if the catalog cannot be read
   public BackupVersion begin(
       String subject, Collection<BackupVersion> present, Collection<BackupVersion> predecessors)
       throws StorageException {
@@ -257,8 +251,6 @@ public final class BackupCatalog {
 
   /// Continues the history of backups, without the right to delete them. It becomes a new writer,
   /// because a recovered volume keeps its UUID but restarts its [sequence][VolumeBackup#sequence].
-  ///
-  /// @throws StorageException if the catalog cannot be saved
   public void inherit(Collection<BackupVersion> backups) throws StorageException {
     update(contents -> {
       backups.forEach(contents::follow);
@@ -268,8 +260,6 @@ public final class BackupCatalog {
   }
 
   /// Continues the history of backups, and lets retention delete them.
-  ///
-  /// @throws StorageException if the catalog cannot be saved
   public void adopt(Collection<BackupVersion> backups) throws StorageException {
     update(contents -> {
       backups.forEach(contents::follow);
@@ -279,8 +269,6 @@ public final class BackupCatalog {
   }
 
   /// Records a rehearsal or an adoption.
-  ///
-  /// @throws StorageException if the catalog cannot be saved
   public void updatePending(UnaryOperator<PendingAdoption> change) throws StorageException {
     update(contents ->
         contents.copy(contents.fingerprint, contents.writer, change.apply(contents.pending())));
@@ -289,7 +277,6 @@ public final class BackupCatalog {
   /// Drops the records of deleted backups.
   ///
   /// @param backups by ID
-  /// @throws StorageException if the catalog cannot be read
   public void forget(Map<String, BackupVersion> backups) throws StorageException {
     edit(contents ->
         backups.forEach((id, version) -> {
@@ -302,7 +289,6 @@ public final class BackupCatalog {
   /// Changes the contents in place. Writes nothing if they stay the same.
   ///
   /// @param change may be called more than once
-  /// @throws StorageException if the catalog cannot be read
   public void edit(Consumer<Contents> change) throws StorageException {
     var before = read();
     var after = before.copy(before.fingerprint, before.writer, before.adoption);

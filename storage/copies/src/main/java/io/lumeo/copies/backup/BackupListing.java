@@ -33,8 +33,6 @@ public record BackupListing(
   private static final Pattern ID_PREFIX = Pattern.compile("[0-9a-f]{4,64}");
 
   /// Lists the snapshots in a repository.
-  ///
-  /// @throws StorageException if the repository is inaccessible
   public static BackupListing read(ResticRepository repository) throws StorageException {
     var listing = repository.snapshots();
     return new BackupListing(

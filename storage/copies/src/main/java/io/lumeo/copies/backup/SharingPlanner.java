@@ -43,7 +43,6 @@ public final class SharingPlanner {
   ///
   /// @param family equal for volumes that are known to be related. They may share most blocks of a
   ///   pool without having one equal slot
-  /// @throws StorageException if the repository is inaccessible
   public Sharing add(VolumeBackup backup, String family) throws StorageException {
     try {
       var table = BackupImage.open(blobs, backup).table();

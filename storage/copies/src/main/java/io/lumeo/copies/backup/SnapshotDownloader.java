@@ -233,8 +233,6 @@ public final class SnapshotDownloader {
   }
 
   /// Like [#download], but leaves out the data that is damaged in the repository.
-  ///
-  /// @throws StorageException if the repository as a whole or the target fails
   public RestoredSnapshot salvage(String name, SnapshotCopier.ChangeApplier applier)
       throws StorageException {
     isSalvaging = true;
@@ -251,7 +249,6 @@ public final class SnapshotDownloader {
   /// @param name of the temporary volume
   /// @param tag marks it, so that the caller can find it after a crash
   /// @return the bytes downloaded
-  /// @throws StorageException if the restore fails
   public long rehearse(String name, String tag, SnapshotCopier.ChangeApplier applier)
       throws StorageException {
     var slots = image.table().dataSlots();
@@ -279,8 +276,6 @@ public final class SnapshotDownloader {
   }
 
   /// The sector sizes of the backup and of the target pool.
-  ///
-  /// @throws StorageException if the target cannot be queried
   public SectorSizes sectorSizes() throws StorageException {
     return new SectorSizes(image.sectorBytes(), target.sectorBytes(pool.uuid()));
   }

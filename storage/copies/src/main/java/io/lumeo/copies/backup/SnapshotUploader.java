@@ -135,8 +135,6 @@ public final class SnapshotUploader {
   }
 
   /// Computes the bytes that would be read, an upper bound for the bytes sent.
-  ///
-  /// @throws StorageException if the source or the repository cannot be queried
   public long dryRun() throws StorageException {
     checkIntact(snapshot);
     try (var writer = SnapshotWriter.open(repository, ProgressMonitor.none())) {

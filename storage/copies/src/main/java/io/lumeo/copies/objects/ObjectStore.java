@@ -21,8 +21,6 @@ public interface ObjectStore extends AutoCloseable {
   String name();
 
   /// Stores an object, replacing any with that key.
-  ///
-  /// @throws StorageException if the store is unreachable or rejects the request
   void put(String key, byte[] content) throws StorageException;
 
   /// How many large objects to store at once; at least 1.
@@ -39,7 +37,6 @@ public interface ObjectStore extends AutoCloseable {
   /// object.
   ///
   /// @param lengthBytes at least 1
-  /// @throws StorageException if the store is unreachable or rejects the request
   Optional<byte[]> getRange(String key, long offset, int lengthBytes) throws StorageException;
 
   /// All objects below a directory, at any depth.
@@ -49,8 +46,6 @@ public interface ObjectStore extends AutoCloseable {
   List<ObjectSummary> list(String directory) throws StorageException;
 
   /// Deletes an object if it exists.
-  ///
-  /// @throws StorageException if the store is unreachable or rejects the request
   void delete(String key) throws StorageException;
 
   /// Protects objects with S3 Object Lock. Thread-safe.
@@ -74,19 +69,13 @@ public interface ObjectStore extends AutoCloseable {
 
   /// Deletes what killed writers have left of objects that they never completed. The caller must
   /// have excluded all writers of large objects.
-  ///
-  /// @throws StorageException if the store is unreachable or rejects the request
   default void deleteIncompleteObjects() throws StorageException {}
 
   /// Keeps about this much space from all writers, if the store can and the space is free. 0
   /// releases all of it.
-  ///
-  /// @throws StorageException if the store rejects the request
   default void reserve(long bytes) throws StorageException {}
 
   /// The free space of the store's disk; empty if it has no known limit, like a bucket.
-  ///
-  /// @throws StorageException if the disk is inaccessible
   default OptionalLong freeBytes() throws StorageException {
     return OptionalLong.empty();
   }

@@ -45,8 +45,6 @@ public final class BlobReader {
 
   /// Reads the repository's index. The reader can read the snapshots that were listed before, even
   /// if a prune moves their blobs.
-  ///
-  /// @throws StorageException if the store is inaccessible
   public static BlobReader open(ResticRepository repository, ProgressMonitor progress)
       throws StorageException {
     return new BlobReader(repository, new BlobIndex(repository, Mode.UNCHECKED, progress), true);
@@ -67,8 +65,6 @@ public final class BlobReader {
   }
 
   /// The length of a file's blob according to the index; empty if the blob is unknown.
-  ///
-  /// @throws StorageException if the store is inaccessible
   public OptionalInt lengthBytes(ResticId id) throws StorageException {
     return index.locate(BlobType.DATA, id).stream()
         .map(BlobLocation::entry)

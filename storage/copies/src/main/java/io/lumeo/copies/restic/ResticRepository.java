@@ -97,8 +97,6 @@ public final class ResticRepository {
   }
 
   /// Whether a store holds a repository.
-  ///
-  /// @throws StorageException if the store is inaccessible
   public static boolean exists(ObjectStore store) throws StorageException {
     return store.getRange(CONFIG, 0, 1).isPresent();
   }
@@ -200,8 +198,6 @@ public final class ResticRepository {
   }
 
   /// Reads all snapshots, including those that restic created.
-  ///
-  /// @throws StorageException if the store is inaccessible
   public SnapshotListing snapshots() throws StorageException {
     var snapshots = new ArrayList<ResticSnapshot>();
     var unreadable = new HashMap<ResticId, String>();

@@ -235,8 +235,6 @@ public final class SnapshotWriter implements AutoCloseable {
   }
 
   /// Stops the uploads and releases the lock.
-  ///
-  /// @throws StorageException if the lock cannot be deleted
   @Override
   public void close() throws StorageException {
     try (lock;

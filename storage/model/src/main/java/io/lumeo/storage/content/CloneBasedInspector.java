@@ -37,8 +37,6 @@ public final class CloneBasedInspector {
   @FunctionalInterface
   public interface CloneViewer {
     /// Runs the requested checks on the clone.
-    ///
-    /// @throws StorageException if the clone cannot be attached or inspected
     SnapshotInspectionReport inspectClone(
         String inspection,
         Volume clone,
@@ -51,8 +49,6 @@ public final class CloneBasedInspector {
   @FunctionalInterface
   public interface LeftoverCleaner {
     /// Removes the host resources of the inspection.
-    ///
-    /// @throws StorageException if they cannot be removed
     void removeLeftover(String inspection) throws StorageException;
   }
 
@@ -76,8 +72,6 @@ public final class CloneBasedInspector {
   }
 
   /// Clones the snapshot, inspects the clone and removes it.
-  ///
-  /// @throws StorageException if the clone cannot be created, inspected or removed
   public SnapshotInspectionReport inspect(
       SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
     var name = PREFIX + ids.get().shortId();
@@ -138,8 +132,6 @@ public final class CloneBasedInspector {
   // --- leftovers
 
   /// Lists the clones of interrupted inspections, each as a plan with the id of its inspection.
-  ///
-  /// @throws StorageException if the system or the locks cannot be read
   public List<UnfinishedPlan> leftovers() throws StorageException {
     var inventory = system.basicInventory();
     var leftover = new ArrayList<UnfinishedPlan>();
@@ -171,8 +163,6 @@ public final class CloneBasedInspector {
   }
 
   /// Removes the clone and the mounts that a killed process left behind.
-  ///
-  /// @throws StorageException if they cannot be removed
   public PlanOutcome removeLeftover(UnfinishedPlan unfinished) throws StorageException {
     for (var leftover : leftovers()) {
       if (leftover.plan().id().equals(unfinished.plan().id())) {

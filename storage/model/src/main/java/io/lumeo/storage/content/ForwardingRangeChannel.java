@@ -11,8 +11,6 @@ public abstract class ForwardingRangeChannel implements VolumeRangeChannel {
   @FunctionalInterface
   protected interface ChannelCall<T> {
     /// Makes the call.
-    ///
-    /// @throws StorageException if it fails
     T apply(VolumeRangeChannel channel) throws StorageException;
   }
 
@@ -53,7 +51,5 @@ public abstract class ForwardingRangeChannel implements VolumeRangeChannel {
   }
 
   /// Makes a call on the underlying channel.
-  ///
-  /// @throws StorageException if it fails
   protected abstract <T> T forward(ChannelCall<T> call) throws StorageException;
 }

@@ -98,7 +98,6 @@ public final class JobMemory {
   /// Reads up to `maxBytes` of a stream of unknown length, if there is also capacity to copy them
   /// twice.
   ///
-  /// @throws IOException if the stream fails
   /// @throws StorageException if they do not fit, or the thread is interrupted
   public static byte[] read(InputStream in, int maxBytes, String structure) throws IOException {
     var chunks = new ArrayList<byte[]>();

@@ -23,7 +23,6 @@ public interface VolumeFileSystemInspector {
   ///
   /// @param inspection its id, which identifies leftovers on the host after a crash
   /// @param address the NBD URI of the volume, which may be written to
-  /// @throws StorageException if the volume cannot be attached or inspected
   SnapshotInspectionReport inspect(
       String inspection,
       String address,
@@ -34,14 +33,11 @@ public interface VolumeFileSystemInspector {
   /// An inspector for the host on which a driver serves its volumes. Does not contact the host.
   ///
   /// @param destination an `ssh` destination; null for the local host
-  /// @throws StorageException if the destination is invalid
   default VolumeFileSystemInspector forHost(@Nullable String destination, boolean sudo)
       throws StorageException {
     return this;
   }
 
   /// Cleans up the host after an interrupted inspection.
-  ///
-  /// @throws StorageException if the cleanup fails
   default void removeLeftover(String inspection) throws StorageException {}
 }

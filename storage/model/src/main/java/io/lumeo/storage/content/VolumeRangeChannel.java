@@ -16,24 +16,18 @@ public interface VolumeRangeChannel extends AutoCloseable {
   ///
   /// @param position the offset in the concatenated ranges
   /// @param lengthBytes at most [#MAX_IO_BYTES], and not beyond the end
-  /// @throws StorageException if the read fails
   ByteBuffer read(long position, int lengthBytes) throws StorageException;
 
   /// Writes data, which is durable once [#digest] or [#close] has returned.
   ///
   /// @param position the offset in the concatenated ranges
   /// @param bytes at most [#MAX_IO_BYTES], and not beyond the end
-  /// @throws StorageException if the write fails
   void write(long position, ByteBuffer bytes) throws StorageException;
 
   /// Zeroes all ranges, and frees their space where possible.
-  ///
-  /// @throws StorageException if the volume cannot be written
   void zero() throws StorageException;
 
   /// The [PaddedDigest] of the stored data, computed on the system that holds it.
-  ///
-  /// @throws StorageException if the data cannot be flushed or read
   byte[] digest() throws StorageException;
 
   /// Releases the volume and restores its activation state.

@@ -58,8 +58,6 @@ public final class RemedyAdvisor {
   @FunctionalInterface
   public interface PlanFunction {
     /// Plans the change without applying it.
-    ///
-    /// @throws StorageException if the change is rejected
     Plan plan(Change change) throws StorageException;
   }
 

@@ -90,18 +90,13 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// `owner` is searched, and [SnapshotAliasMapper] never needs an alias.
   ///
   /// @param owner the uuid of the volume whose snapshot needs the name; null if a volume needs it
-  /// @throws StorageException if the system cannot be queried
   protected abstract Optional<VolumeRef> findByName(String storedName, @Nullable String owner)
       throws StorageException;
 
   /// Adds the steps that change a volume's name and tags.
-  ///
-  /// @throws StorageException if the driver rejects the update
   protected abstract void update(VolumeNameAndTagUpdate update) throws StorageException;
 
   /// Adds the steps that delete a volume permanently.
-  ///
-  /// @throws StorageException if the driver rejects the deletion
   protected abstract B remove(String uuid) throws StorageException;
 
   /// Runs the driver's own checks before a volume is trashed or deleted.

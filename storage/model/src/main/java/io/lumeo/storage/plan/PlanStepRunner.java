@@ -12,8 +12,6 @@ import java.util.Optional;
 public interface PlanStepRunner<S> {
 
   /// Rereads the system's state.
-  ///
-  /// @throws StorageException if the system cannot be queried
   void refresh() throws StorageException;
 
   // --- step properties
@@ -51,8 +49,6 @@ public interface PlanStepRunner<S> {
 
   /// The reason why the step cannot run now, as a clause to follow a colon. Rereads the state if
   /// necessary.
-  ///
-  /// @throws StorageException if the system cannot be queried
   Optional<String> blockingReason(S step) throws StorageException;
 
   /// Whether all of the plan's targets are gone, so nothing is left to do.
@@ -95,7 +91,6 @@ public interface PlanStepRunner<S> {
   ///
   /// @return the damage that the steps caused, if any. The plan then fails without a rollback, so
   ///   that a safety snapshot is kept
-  /// @throws StorageException if the check cannot be run
   default Optional<String> checkForDamage() throws StorageException {
     return Optional.empty();
   }

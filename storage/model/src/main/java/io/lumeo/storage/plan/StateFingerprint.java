@@ -26,8 +26,6 @@ public record StateFingerprint(
   public record Moves(List<StateFingerprint> earlier, StateFingerprint current) {}
 
   /// The fingerprint of a directory on this machine.
-  ///
-  /// @throws IOException if the directory is inaccessible
   public static StateFingerprint of(Path directory) throws IOException {
     var machineId = readIfAvailable(Path.of("/etc/machine-id"));
     return new StateFingerprint(
@@ -39,8 +37,6 @@ public record StateFingerprint(
 
   /// Whether this directory is not the one that had the recorded fingerprint. A property that one
   /// of them lacks does not count, since a sandbox may hide it.
-  ///
-  /// @throws IOException if a directory is inaccessible
   public boolean isCopyOf(StateFingerprint recorded) throws IOException {
     if (!differsFrom(recorded)) {
       return false;
@@ -55,8 +51,6 @@ public record StateFingerprint(
 
   /// Makes a new copy of a state directory count as the directory itself, which must not be used
   /// again.
-  ///
-  /// @throws IOException if a directory is inaccessible
   public static void recordMove(Path from, Path to) throws IOException {
     var old = of(from);
     StateFileWriter.writePrivate(

@@ -13,8 +13,6 @@ public final class ObsoleteLogCleaner {
   private ObsoleteLogCleaner() {}
 
   /// Call before Ratis opens the log.
-  ///
-  /// @throws IOException if a segment cannot be deleted
   public static void clean(RaftStorage storage, long lastLogIndex, long snapshotIndex)
       throws IOException {
     if (lastLogIndex < snapshotIndex) {

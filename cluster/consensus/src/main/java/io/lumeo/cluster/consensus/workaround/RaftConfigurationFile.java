@@ -34,16 +34,12 @@ public final class RaftConfigurationFile {
   }
 
   /// Returns the later entry of the two files, or empty if neither has one.
-  ///
-  /// @throws IOException if a file is unreadable
   public Optional<LogEntryProto> read() throws IOException {
     return Stream.concat(read(original).stream(), read(copy).stream())
         .max(Comparator.comparingLong(LogEntryProto::getIndex));
   }
 
   /// Restores an empty or outdated file. Ratis must not be running.
-  ///
-  /// @throws IOException if it cannot be written
   public synchronized void repair() throws IOException {
     var latest = read();
     if (latest.isPresent() && !latest.equals(read(original))) {
@@ -66,8 +62,6 @@ public final class RaftConfigurationFile {
   }
 
   /// Makes the last members durable, so that a snapshot may replace their entry in the log.
-  ///
-  /// @throws IOException if the copy cannot be written
   public synchronized void save() throws IOException {
     if (unsaved != null) {
       var saved = read(copy).map(LogEntryProto::getConfigurationEntry);

@@ -38,7 +38,6 @@ public final class RaftSnapshotSender {
   /// Blocks until the follower has the snapshot's entries.
   ///
   /// @param onReply called on this thread with every reply, including a refusal
-  /// @throws IOException if a chunk is unreadable, refused or unanswered
   /// @throws InterruptedException if the thread is interrupted, which cancels the transfer
   public void send(
       RaftPeer follower,

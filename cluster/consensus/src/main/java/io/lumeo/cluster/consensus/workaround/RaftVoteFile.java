@@ -43,7 +43,6 @@ public record RaftVoteFile(Path group) {
   /// store, but casts no vote in it.
   ///
   /// @param stored what Ratis last wrote successfully
-  /// @throws IOException if it cannot be written
   public void repair(RaftStorageMetadata stored, long term) throws IOException {
     if (!isEmpty()) {
       return;

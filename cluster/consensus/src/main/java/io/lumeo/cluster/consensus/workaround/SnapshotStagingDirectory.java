@@ -26,8 +26,6 @@ public record SnapshotStagingDirectory(Path group) {
   }
 
   /// Rolls back or finishes an installation that a crash has interrupted. Call before Ratis starts.
-  ///
-  /// @throws IOException if a file cannot be renamed or deleted
   public void recover() throws IOException {
     for (var each : list(group)) {
       if (String.valueOf(each.getFileName()).startsWith(SNAPSHOTS + ".tmp")) {
@@ -54,8 +52,6 @@ public record SnapshotStagingDirectory(Path group) {
   }
 
   /// Must precede the renames, after which Ratis deletes the old snapshot and the log.
-  ///
-  /// @throws IOException if a file cannot be synced
   public void forceAll() throws IOException {
     try (var files = Files.walk(path())) {
       for (var file : files.toList()) {
@@ -65,8 +61,6 @@ public record SnapshotStagingDirectory(Path group) {
   }
 
   /// Makes the renames durable.
-  ///
-  /// @throws IOException if the renames cannot be synced
   public void onInstalled() throws IOException {
     DurableFiles.sync(group);
     if (list(path()).isEmpty()) {

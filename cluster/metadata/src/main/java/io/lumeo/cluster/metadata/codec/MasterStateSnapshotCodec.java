@@ -51,8 +51,6 @@ public final class MasterStateSnapshotCodec {
   private MasterStateSnapshotCodec() {}
 
   /// Writes a snapshot.
-  ///
-  /// @throws IOException if the stream cannot be written
   public static void write(ClusterMetadataTables tables, OutputStream stream) throws IOException {
     new TableWriter(tables, stream).run();
     FileTablesCodec.write(tables.files, stream);
@@ -62,7 +60,6 @@ public final class MasterStateSnapshotCodec {
   ///
   /// @throws ClusterException `DAMAGED` if it is corrupt, `INVALID` if it has a different format or
   ///   geometry
-  /// @throws IOException if the stream cannot be read
   public static ClusterMetadataTables read(
       ExtentGeometry geometry, MetadataLimits limits, KeyValueStore store, InputStream stream)
       throws IOException {

@@ -27,8 +27,6 @@ public final class RaftSnapshotFrameCodec {
   public RaftSnapshotFrameCodec() {}
 
   /// Writes a frame.
-  ///
-  /// @throws IOException if the stream cannot be written
   public void write(OutputStream out, byte[] frame) throws IOException {
     var length = bytesOf(frame.length);
     crc.update(length);

@@ -53,14 +53,10 @@ public final class MasterDiskMonitor {
   /// Reads the local disk.
   public interface DiskProbe {
     /// May wait for the disk.
-    ///
-    /// @throws IOException if it is unreadable
     Measurement measure() throws IOException;
   }
 
   /// Takes the first measurement.
-  ///
-  /// @throws IOException if the disk is unreadable
   public MasterDiskMonitor(
       EventLoop loop, RpcTransport network, ConsensusProvider.Log log, DiskProbe probe)
       throws IOException {

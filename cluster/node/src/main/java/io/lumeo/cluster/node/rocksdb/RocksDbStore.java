@@ -218,8 +218,6 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
   }
 
   /// Creates a durable directory with the current rows, or nothing if there is no database.
-  ///
-  /// @throws IOException if it cannot be written
   public void checkpoint(Path target) throws IOException {
     var view = live;
     if (view.db == null) {
