@@ -42,6 +42,10 @@ class UnresponsiveServerTest {
   }
 
   private void describe(int port) throws IOException {
+    describe(port, "0.3.0");
+  }
+
+  private void describe(int port, String version) throws IOException {
     OwnerAccessToken.readOrCreate(directory);
     new RunningServerInfo(
             INSTANCE,
@@ -51,7 +55,7 @@ class UnresponsiveServerTest {
             null,
             null,
             null,
-            "0.1.0",
+            version,
             Instant.EPOCH,
             NetworkNamespace.CURRENT)
         .write(directory);
@@ -73,7 +77,7 @@ class UnresponsiveServerTest {
     readRequest(asked);
     answer(
         asked.getOutputStream(),
-        "{\"status\":\"ok\",\"version\":\"0.1.0\",\"instance\":\"%s\",\"mode\":\"write\"}"
+        "{\"status\":\"ok\",\"version\":\"0.3.0\",\"instance\":\"%s\",\"mode\":\"write\"}"
             .formatted(INSTANCE));
   }
 
@@ -138,6 +142,20 @@ class UnresponsiveServerTest {
       assertThat(outcome.exitCode()).isEqualTo(15);
     }
     assertThat(Files.readAllBytes(directory.resolve("pool.meta"))).isEqualTo(metadata);
+  }
+
+  @Test
+  void serverOfAnOldReleaseIsRefusedWithAdvice() throws Exception {
+    try (var listening = listen()) {
+      describe(listening.getLocalPort(), "0.2.0");
+      var responder = inBackground(() -> tellOnce(listening));
+
+      var outcome = lumeo.run("volume", "list");
+
+      responder.join();
+      assertThat(outcome.err()).contains("runs Lumeo 0.2.0", "stop it");
+      assertThat(outcome.exitCode()).isNotZero();
+    }
   }
 
   /// The client sends two health requests: one for discovery and one after the server stops

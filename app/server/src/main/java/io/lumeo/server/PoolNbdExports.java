@@ -4,7 +4,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
@@ -154,7 +153,7 @@ public final class PoolNbdExports implements NbdExportProvider {
           reconnects ? volumes.openReconnecting(volume.id()) : volumes.open(volume.id()),
           grant == null ? description(volume) : "volume",
           grant,
-          Optional.of(new NbdContentId(volumes.uuid(volume), VolumeTags.generationIn(tags))));
+          Optional.of(volumes.uuid(volume)));
     } catch (IOException | RuntimeException e) {
       leave(volume.id());
       throw e;
@@ -310,7 +309,7 @@ public final class PoolNbdExports implements NbdExportProvider {
       BlockDevice device,
       String description,
       @Nullable NbdGrant grant,
-      Optional<NbdContentId> contentId)
+      Optional<String> uuid)
       implements NbdExport {
     @Override
     public VolumeHolders holders() {

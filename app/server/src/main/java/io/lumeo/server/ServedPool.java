@@ -10,6 +10,7 @@ import io.lumeo.cluster.network.NbdServerDirectory;
 import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.host.DeviceAttacher;
 import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
@@ -169,6 +170,7 @@ public final class ServedPool implements Closeable {
         || (Files.isRegularFile(metadata) && FileDevice.isLocked(metadata))) {
       rejectServed(options.directory());
     }
+    DeviceAttacher.SYSTEM.requireServable(options.directory());
     return PoolLockWaiter.takeOver(
         options.files(),
         () -> ServedPoolMarker.isServed(options.files()),

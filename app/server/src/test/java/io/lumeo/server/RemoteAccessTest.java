@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.TlsCertificateFiles;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.testing.ExternalTool;
@@ -192,8 +194,7 @@ class RemoteAccessTest {
             "a@monday",
             "missing",
             "reconnect/private",
-            "identify/private",
-            "trim-zeroes/generation/0/private",
+            "trim-zeroes/private",
             PoolHandle.INCOMPLETE_EXPORT_PREFIX + "private")) {
       assertDenied(name, tls);
     }
@@ -232,10 +233,10 @@ class RemoteAccessTest {
     lumeo("volume grant a --client web1 --credentials CLIENTS/web1");
     assertDenied("a", tls);
     lumeo("volume rename a renamed");
-    connect("attach/1:m:rw:one/renamed", credentials("web1")).close();
+    attach("one", true, credentials("web1"));
 
     lumeo("volume grant renamed --client log --credentials CLIENTS/log --read-only");
-    connect("attach/2:n:ro:two/renamed", credentials("log")).close();
+    attach("two", false, credentials("log"));
     assertThat(refused("volume detach renamed --force --yes")).contains("--client");
     lumeo("volume revoke renamed --client log");
     assertThat(lumeo("volume show renamed")).contains("web1@one").doesNotContain("log@two");
@@ -251,6 +252,21 @@ class RemoteAccessTest {
     await()
         .untilAsserted(
             () -> assertThatThrownBy(() -> client.read(0, DATA)).isInstanceOf(IOException.class));
+  }
+
+  private void attach(String host, boolean writable, SSLContext tls) throws IOException {
+    var holder =
+        new VolumeHolder(
+            host,
+            VolumeHolder.Kind.ATTACHMENT,
+            writable ? VolumeHolder.Access.WRITER : VolumeHolder.Access.READER,
+            "",
+            host,
+            host,
+            "",
+            null);
+    var request = new NbdControlRequest(NbdControlRequest.Operation.ATTACH, "renamed", holder);
+    var _ = NbdClient.control(servers.getFirst(), request, tls, null);
   }
 
   private NbdClient connect(String export, SSLContext tls) throws IOException {

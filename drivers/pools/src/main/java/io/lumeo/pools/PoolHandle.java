@@ -386,8 +386,6 @@ public class PoolHandle implements Closeable {
     progress.update(1, 1);
   }
 
-  /// Advances the generation first, so that no crash lets a disconnected mount of 0.2.0 see the new
-  /// content.
   private void replaceContent(
       ThinVolume volume, NbdExportController.ExclusiveOperation<ThinVolume> change)
       throws IOException {
@@ -395,9 +393,6 @@ public class PoolHandle implements Closeable {
         volume,
         () -> {
           VolumeHolderTable.living(volumes.holders().get(volume.id())).requireUnused(volume.name());
-          var current = volumes.get(volume.id());
-          volumes.relabel(
-              volume.id(), current.name(), VolumeTags.withNextGeneration(current.tags()));
           return change.run();
         });
   }

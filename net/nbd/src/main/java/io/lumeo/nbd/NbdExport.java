@@ -32,11 +32,6 @@ public interface NbdExport extends Closeable {
     return IoLimits.NONE;
   }
 
-  /// The identity of the content; empty if it is unknown.
-  default Optional<NbdContentId> contentId() {
-    return Optional.empty();
-  }
-
   /// Returns a metadata context other than `base:allocation` and `lumeo:space`, such as
   /// `lumeo:since:monday`; null if the name is unknown.
   default @Nullable NbdMetadataContext context(String name) throws IOException {
@@ -89,6 +84,6 @@ public interface NbdExport extends Closeable {
 
   /// The UUID of the volume, if it has one. It identifies the export in statistics and I/O limits.
   default Optional<String> uuid() {
-    return contentId().map(NbdContentId::uuid);
+    return Optional.empty();
   }
 }

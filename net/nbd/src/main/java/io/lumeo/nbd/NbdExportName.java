@@ -32,6 +32,11 @@ public record NbdExportName(
         parts.group(5));
   }
 
+  /// Whether the client is a guest: it reconnects, and has neither an attachment nor `shared/`.
+  public boolean isGuest() {
+    return reconnects && !shared && holder.isEmpty();
+  }
+
   @Override
   public String toString() {
     return (shared ? SHARED : "")

@@ -94,6 +94,19 @@ public record Attachment(
         new VolumeSource("", false));
   }
 
+  /// As [#unreadable], for a record of a release that is too old. It keeps its name and directory.
+  Attachment unsupported(String recordName) {
+    return new Attachment(
+        UNREADABLE + recordName,
+        name,
+        snapshot,
+        directory,
+        null,
+        Purpose.MOUNT,
+        new VolumeSource("", false),
+        null);
+  }
+
   boolean isUnreadable() {
     return id.startsWith(UNREADABLE);
   }

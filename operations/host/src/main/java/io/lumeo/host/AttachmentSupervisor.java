@@ -242,8 +242,6 @@ final class AttachmentSupervisor implements Closeable {
           () -> followRemote(attachment, state, device));
     } else if (source.hasHolder()) {
       start(attachment, state, SHORT_PERIOD_TICKS, FOLLOW, () -> followGateway(attachment));
-    } else if (source.claim() != null) {
-      start(attachment, state, LONG_PERIOD_TICKS, "announce", () -> announce(source, device));
     }
   }
 
@@ -264,13 +262,6 @@ final class AttachmentSupervisor implements Closeable {
         state.running.remove(verb);
       }
     });
-  }
-
-  /// Makes an idle mount by 0.2.0 reconnect, because a new server records it only then.
-  private void announce(VolumeSource source, Path device) throws IOException {
-    if (source.serverProblem().isEmpty()) {
-      var _ = devices.kernel.completesRead(device);
-    }
   }
 
   /// The snapshots of a local pool are taken on this host, and need no request.

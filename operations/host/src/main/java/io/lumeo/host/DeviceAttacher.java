@@ -1,6 +1,7 @@
 package io.lumeo.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
@@ -66,8 +67,7 @@ public final class DeviceAttacher {
   /// The suffix of the record of a remote attachment that has ended, until its server knows that.
   private static final String UNRELEASED = ".unreleased";
 
-  /// A file with the [HostServices#namespace] of the process that attached it, unless that was
-  /// 0.2.0. A running 0.2.0 would reject another field in the record.
+  /// A file with the [HostServices#namespace] of the process that attached it.
   private static final String NAMESPACE = "namespace";
 
   /// The content of a file with the suffix [#UNRELEASED].
@@ -238,9 +238,29 @@ public final class DeviceAttacher {
     }
   }
 
+  /// Checks that this release can serve all attachments from a directory. It changes nothing, so
+  /// the previous release can still be started after a refusal.
+  ///
+  /// @throws StorageException.Unsupported if release 0.2.0 has made one
+  public void requireServable(Path directory) throws IOException {
+    var old = devicesOf(records(it -> it.isUnreadable() && it.isFrom(directory))).keySet();
+    if (!old.isEmpty()) {
+      throw new StorageException.Unsupported(
+          ("Lumeo 0.2.0 has mounted %s from %s, and this release cannot serve such mounts; start"
+                  + " the previous release again, unmount them, and then upgrade")
+              .formatted(
+                  old.stream().map(it -> "'" + it.displayName() + "'").collect(joining(", ")),
+                  directory));
+    }
+  }
+
   /// Fails with the reason if an attachment's record is unreadable.
   void requireReadable(Attachment attachment) throws IOException {
-    var _ = read(recordFile(directory(attachment.id())), Attachment.class);
+    if (read(recordFile(directory(attachment.id())), Attachment.class)
+        .filter(it -> it.source().isOfRelease020())
+        .isPresent()) {
+      throw new StorageException.Unsupported("it was written by Lumeo 0.2.0");
+    }
   }
 
   /// The device of an attachment. Needs no privileges.
@@ -636,7 +656,8 @@ public final class DeviceAttacher {
 
   private static Optional<Attachment> read(Path file) {
     try {
-      return read(file, Attachment.class);
+      return read(file, Attachment.class)
+          .map(it -> it.source().isOfRelease020() ? it.unsupported(recordName(file)) : it);
     } catch (IOException _) {
       // The daemon and the doctor report the reason.
       return Optional.of(Attachment.unreadable(recordName(file), file));

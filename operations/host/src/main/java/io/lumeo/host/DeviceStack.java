@@ -314,7 +314,6 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     return has(Flag.DM_CRYPT) ? top(host.kernel.byBackend()) : Optional.empty();
   }
 
-  /// A running 0.2.0 does not find a direct one, to which it would add a proxy.
   private String transportName() {
     return (has(Flag.DIRECT) ? directory.resolve(Flag.DIRECT.file) : directory).toString();
   }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.kernel.ServerCalls;
 import io.lumeo.nbd.NbdControlRequest;
@@ -34,15 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// @param credentials the absolute path of an [NbdCredentialsReader] directory
 /// @param takeOver whether attaching it displaces another writer
 /// @param sizeBytes its size when it was looked up
-/// @param generation only in the record of a mount by 0.2.0
 public record RemoteVolume(
-    String host,
-    int port,
-    String export,
-    String credentials,
-    boolean takeOver,
-    long sizeBytes,
-    @OmitIfNull @Nullable Long generation) {
+    String host, int port, String export, String credentials, boolean takeOver, long sizeBytes) {
   private static final String SCHEME = "nbds://";
   private static final Pattern ADDRESS =
       Pattern.compile(SCHEME + "(?:\\[([\\w:.%]+)]|([\\w.-]+))(?::(\\d{1,5}))?/([\\w.+@-]+)");
@@ -79,8 +71,7 @@ public record RemoteVolume(
         parts.group(4),
         credentials.toAbsolutePath().normalize().toString(),
         takeOver,
-        0,
-        null);
+        0);
   }
 
   public String address() {
@@ -92,8 +83,7 @@ public record RemoteVolume(
   /// @throws IOException if the server is unreachable or refuses
   public RemoteVolume resolve() throws IOException {
     var reply = control(NbdControlRequest.Operation.IDENTIFY, null);
-    return new RemoteVolume(
-        host, port, reply.uuid(), credentials, takeOver, reply.sizeBytes(), null);
+    return new RemoteVolume(host, port, reply.uuid(), credentials, takeOver, reply.sizeBytes());
   }
 
   /// Asks the server about the volume. Only a reconnecting client can open a volume that another

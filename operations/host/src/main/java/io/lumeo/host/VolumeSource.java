@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.holder.HolderLifetime;
-import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.UnixSockets;
@@ -48,8 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// The origin of an attached device's data.
 ///
 /// @param address a block device, an NBD URI, or an [RbdAddress]
-/// @param generation the sequence number of a block device. An NBD export has one only if 0.2.0 has
-///   attached it
+/// @param generation the sequence number of a block device
 /// @param claim the ID of its [VolumeHolder] at an NBD server; or null
 /// @param remote null unless the volume is reached over TLS
 public record VolumeSource(
@@ -133,7 +131,12 @@ public record VolumeSource(
   }
 
   boolean hasHolder() {
-    return claim != null && (generation == null || remote != null);
+    return claim != null;
+  }
+
+  /// Only that release opened NBD exports by a generation, which no server supports any more.
+  boolean isOfRelease020() {
+    return generation != null && !isDevice();
   }
 
   /// Its export for a client that needs no QEMU, if it is a volume of a local pool or gateway.
@@ -157,17 +160,15 @@ public record VolumeSource(
 
   private VolumeHolder holder(@Nullable HolderLifetime lifetime) throws IOException {
     var id = Objects.requireNonNull(claim);
-    return LegacyHolderTags.parse(id)
-        .orElse(
-            new VolumeHolder(
-                id,
-                VolumeHolder.Kind.ATTACHMENT,
-                readOnly ? VolumeHolder.Access.READER : VolumeHolder.Access.WRITER,
-                "",
-                VolumeHolder.hostName(),
-                RemoteVolume.machine(),
-                "",
-                lifetime));
+    return new VolumeHolder(
+        id,
+        VolumeHolder.Kind.ATTACHMENT,
+        readOnly ? VolumeHolder.Access.READER : VolumeHolder.Access.WRITER,
+        "",
+        VolumeHolder.hostName(),
+        RemoteVolume.machine(),
+        "",
+        lifetime);
   }
 
   private NbdControlRequest.ControlReply control(
@@ -377,9 +378,7 @@ public record VolumeSource(
 
   /// As [#blockdev], for a second connection whose first write must not fence the first.
   Map<String, Object> companionBlockdev(String node) throws StorageException {
-    var options =
-        new VolumeSource(address, readOnly, generation, generation == null ? claim : null, remote)
-            .blockdev(node, false);
+    var options = blockdev(node, false);
     options.computeIfPresent("export", (_, name) -> NbdExportName.SHARED + name);
     return options;
   }
@@ -399,15 +398,13 @@ public record VolumeSource(
 
   private Map<String, Object> nbdOptions(Map<String, ?> server, String export, boolean trimZeroes) {
     var name =
-        generation == null
-            ? new NbdExportName(
-                    false,
-                    trimZeroes && !readOnly,
-                    claim != null || !readOnly,
-                    withoutPrefix(export),
-                    Objects.requireNonNullElse(claim, ""))
-                .toString()
-            : legacyExportName(export, trimZeroes && !readOnly);
+        new NbdExportName(
+                false,
+                trimZeroes && !readOnly,
+                claim != null || !readOnly,
+                withoutPrefix(export),
+                Objects.requireNonNullElse(claim, ""))
+            .toString();
     return Map.of(
         "driver",
         "nbd",
@@ -417,16 +414,6 @@ public record VolumeSource(
         name,
         "reconnect-delay",
         KernelDevices.RECONNECT_SECONDS);
-  }
-
-  /// The name with which 0.2.0 has attached it.
-  private String legacyExportName(String export, boolean trimZeroes) {
-    return (claim == null ? "" : (remote == null ? "exclusive/" : "attached/") + claim + "/")
-        + (trimZeroes ? "trim-zeroes/" : "")
-        + "generation/"
-        + generation
-        + "/"
-        + URLDecoder.decode(export, UTF_8);
   }
 
   private static Map<String, Object> rbdOptions(RbdAddress rbd) {

@@ -135,6 +135,33 @@ class AttachmentSupervisorTest {
   }
 
   @Test
+  void mountOfRelease020RefusesTheUpgradeUntilItIsUnmounted() throws IOException {
+    host.mount("a");
+    host.attacher.requireServable(directory);
+    Files.writeString(
+        recordOf("a"),
+        """
+        {"id":"a","name":"db","snapshot":null,"directory":"%s","owner":"root","purpose":"mount",
+         "source":{"address":"nbd+unix:///reconnect%%2Fa?socket=/s","readOnly":false,
+                   "generation":3,"claim":"7","remote":null}}
+        """
+            .formatted(directory));
+
+    host.attacher.requireServable(directory.resolve("other"));
+    assertThatThrownBy(() -> host.attacher.requireServable(directory))
+        .hasMessageContainingAll("Lumeo 0.2.0", "'db'", "unmount");
+    host.killProxy(host.attacher.directory("a"));
+    tickFor(Duration.ofSeconds(5));
+    assertThat(host.proxies).as("it is not reconnected under another name").isEmpty();
+    assertThat(supervisor.faults()).anyMatch(it -> it.detail().contains("0.2.0"));
+
+    host.unmount("a");
+    host.attacher.requireServable(directory);
+    supervisor.tick();
+    assertThat(host.attacher.root()).isEmptyDirectory();
+  }
+
+  @Test
   void hungCheckIsNotRepeatedAndDelaysNoOther() throws IOException {
     var started = new ArrayList<Runnable>();
     supervisor = new AttachmentSupervisor(host.attacher, host, started::add);

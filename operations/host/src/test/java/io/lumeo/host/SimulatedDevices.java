@@ -96,7 +96,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
             Attachment.Purpose.MOUNT,
             isLocal
                 ? VolumeSource.nbd("/nbd.sock", id, false)
-                : VolumeSource.of(new RemoteVolume("server", 1, id, "/", false, 0, null), false),
+                : VolumeSource.of(new RemoteVolume("server", 1, id, "/", false, 0), false),
             isEncrypted ? Decryption.with(null) : null);
     var device = attacher.attach(attachment);
     device(device).isMounted = true;

@@ -36,15 +36,6 @@ class VolumeSourceTest {
   }
 
   @Test
-  void aMountOfThePreviousReleaseKeepsItsName() throws IOException {
-    var old = new VolumeSource("nbd+unix:///reconnect%2F1234?socket=/s", false, 3L, "7", null);
-
-    assertThat(old.blockdev("n", true))
-        .containsEntry("export", "exclusive/7/trim-zeroes/generation/3/reconnect/1234");
-    assertThat(old.isSameAs(VolumeSource.nbd("/s", "1234", false))).isTrue();
-  }
-
-  @Test
   void exportNameSurvivesEncoding() throws IOException {
     var source = VolumeSource.nbd("/s", "db@a+b", false);
     assertThat(source.blockdev("n", false))

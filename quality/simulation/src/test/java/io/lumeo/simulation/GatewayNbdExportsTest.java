@@ -9,11 +9,14 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.Operation;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportName;
@@ -82,8 +85,8 @@ class GatewayNbdExportsTest {
   @Test
   void idleMountIsNotTakenForTheSourceOfAMigration() throws Exception {
     beside(() -> {
-      NbdClient.connect(addresses.getFirst(), "attach/1:m:rw:one/data").close();
-      try (var mount = NbdClient.connect(addresses.getFirst(), "attached/1:m:rw:one/data");
+      attach(addresses.getFirst(), "1", true);
+      try (var mount = NbdClient.connect(addresses.getFirst(), "data#1");
           var guest = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
         assertThatThrownBy(() -> write(guest, 0, BLOCK, 2)).hasMessageContaining("is attached by");
         write(mount, 0, BLOCK, 1);
@@ -128,21 +131,18 @@ class GatewayNbdExportsTest {
 
   @Test
   void remoteAttachmentHoldsAtEveryGatewayUntilItIsTakenOver() throws Exception {
-    var one = "/1:m:rw:one/reconnect/data";
-    var two = "/2:n:rw:two/reconnect/data";
     beside(() -> {
-      NbdClient.connect(addresses.getFirst(), "attach" + one).close();
+      attach(addresses.getFirst(), "1", true);
       try (var guest = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
         assertThatThrownBy(() -> write(guest, 0, BLOCK, 9))
-            .hasMessageContaining("attached by local@one");
+            .hasMessageContaining("attached by local@host1");
       }
-      try (var first = NbdClient.connect(addresses.getFirst(), "attached" + one)) {
+      try (var first = NbdClient.connect(addresses.getFirst(), "reconnect/data#1")) {
         write(first, 0, BLOCK, 1);
-        assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), "attach" + two))
-            .hasMessageContaining("attached by local@one");
+        assertThatThrownBy(() -> attach(addresses.getLast(), "2", true))
+            .hasMessageContaining("attached by local@host1");
 
-        var clone = "attach/3:m:rw:one/reconnect/data";
-        assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), clone))
+        assertThatThrownBy(() -> control(addresses.getLast(), Operation.ATTACH, "clone", "1", true))
             .hasMessageContaining("being written through another gateway");
         write(first, 0, BLOCK, 1);
 
@@ -150,11 +150,11 @@ class GatewayNbdExportsTest {
         Awaitility.await()
             .atMost(TestTimeouts.HANG)
             .ignoreExceptions()
-            .untilAsserted(() -> NbdClient.connect(addresses.getLast(), "take-over" + two).close());
+            .untilAsserted(() -> control(addresses.getLast(), Operation.TAKE_OVER, "2", "2", true));
         assertThatThrownBy(() -> write(first, 0, BLOCK, 9)).isInstanceOf(IOException.class);
       }
-      try (var second = NbdClient.connect(addresses.getLast(), "attached" + two);
-          var returned = NbdClient.connect(addresses.getFirst(), "attached" + one)) {
+      try (var second = NbdClient.connect(addresses.getLast(), "reconnect/data#2");
+          var returned = NbdClient.connect(addresses.getFirst(), "reconnect/data#1")) {
         assertThatThrownBy(() -> write(returned, 0, BLOCK, 9)).hasMessageContaining("taken over");
         assertThat(read(second, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
         write(second, 0, BLOCK, 2);
@@ -170,7 +170,7 @@ class GatewayNbdExportsTest {
     var guest = new AtomicReference<BlockDevice>();
     try (var registry = new HolderRegistry(exports.holderStore(), Duration.ZERO)) {
       beside(() -> {
-        guest.set(registry.connect(exports.openReconnecting("data"), name, true, peer));
+        guest.set(registry.connect(exports.openReconnecting("data"), name, peer));
         write(guest.get(), 0, BLOCK, 1);
         guest.get().flush();
       });
@@ -197,27 +197,25 @@ class GatewayNbdExportsTest {
 
   @Test
   void readerYieldsTheLeaseOnceNoWriterIsConnected() throws Exception {
-    var one = "/1:m:ro:one/reconnect/data";
-    var attach = "attach/2:n:rw:two/reconnect/data";
     var patiently = Awaitility.await().atMost(TestTimeouts.HANG).ignoreExceptions();
     beside(() -> {
-      NbdClient.connect(addresses.getFirst(), "attach" + one).close();
-      try (var reader = NbdClient.connect(addresses.getFirst(), "attached" + one)) {
+      attach(addresses.getFirst(), "1", false);
+      try (var reader = NbdClient.connect(addresses.getFirst(), "reconnect/data#1")) {
         try (var guest = NbdClient.connect(addresses.getFirst(), "reconnect/data")) {
           write(guest, 0, BLOCK, 1);
           guest.flush();
-          assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), attach))
+          assertThatThrownBy(() -> attach(addresses.getLast(), "2", true))
               .hasMessageContaining("(guest)");
         }
-        try (var mount =
+        try (var successor =
             patiently.until(
-                () -> NbdClient.connect(addresses.getLast(), "exclusive/1/data"), _ -> true)) {
-          write(mount, 0, BLOCK, 2);
+                () -> NbdClient.connect(addresses.getLast(), "reconnect/data"), _ -> true)) {
+          write(successor, 0, BLOCK, 2);
           assertThat(read(reader, 0, BLOCK)).isEqualTo(filled(BLOCK, 2));
         }
         patiently.untilAsserted(() -> {
           assertThat(read(reader, 0, BLOCK)).isEqualTo(filled(BLOCK, 2)); // takes a free lease
-          NbdClient.connect(addresses.getLast(), attach).close();
+          attach(addresses.getLast(), "2", true);
         });
       }
     });
@@ -404,5 +402,27 @@ class GatewayNbdExportsTest {
     var bytes = new byte[lengthBytes];
     device.read(offset, MemorySegment.ofArray(bytes));
     return bytes;
+  }
+
+  private static void attach(SocketAddress gateway, String id, boolean writable)
+      throws IOException {
+    control(gateway, Operation.ATTACH, id, id, writable);
+  }
+
+  private static void control(
+      SocketAddress gateway, Operation operation, String id, String machine, boolean writable)
+      throws IOException {
+    var holder =
+        new VolumeHolder(
+            id,
+            VolumeHolder.Kind.ATTACHMENT,
+            writable ? VolumeHolder.Access.WRITER : VolumeHolder.Access.READER,
+            "",
+            "host" + machine,
+            machine,
+            "",
+            null);
+    var _ =
+        NbdClient.control(gateway, new NbdControlRequest(operation, "data", holder), null, null);
   }
 }

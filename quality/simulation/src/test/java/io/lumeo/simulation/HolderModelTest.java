@@ -352,7 +352,7 @@ class HolderModelTest {
     void start() throws IOException {
       if (isMount()) {
         try (var export = server().exports.openReconnecting(VOLUME)) {
-          uuid = export.contentId().orElseThrow().uuid();
+          uuid = export.uuid().orElseThrow();
           server()
               .registry
               .attach(
@@ -394,7 +394,7 @@ class HolderModelTest {
             name.reconnects()
                 ? server().exports.openReconnecting(VOLUME)
                 : server().exports.open(VOLUME);
-        link = new Link(export, server().registry.connect(export, name, isGuest(), peer));
+        link = new Link(export, server().registry.connect(export, name, peer));
       }
       return link.connection;
     }

@@ -7,7 +7,6 @@ import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
@@ -152,8 +151,8 @@ interface HolderStorage extends Closeable {
 
   record PoolExport(String name, BlockDevice device, CatalogStore store) implements NbdExport {
     @Override
-    public Optional<NbdContentId> contentId() {
-      return Optional.of(new NbdContentId(name, 0));
+    public Optional<String> uuid() {
+      return Optional.of(name);
     }
 
     @Override

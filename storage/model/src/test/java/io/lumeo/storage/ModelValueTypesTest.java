@@ -1,7 +1,6 @@
 package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
@@ -139,15 +138,6 @@ class ModelValueTypesTest {
   void theNoOpMonitorNeverCancels() {
     ProgressMonitor.none().report("copying", 1, 2);
     assertThat(ProgressMonitor.none().isCancelled()).isFalse();
-  }
-
-  @Test
-  void generationAdvancesAndCannotBeEdited() {
-    var tags = VolumeTags.withNextGeneration(VolumeTags.withNextGeneration(List.of("web")));
-
-    assertThat(tags).hasSize(2).contains("web");
-    assertThat(VolumeTags.generationIn(tags)).isEqualTo(2);
-    assertThatThrownBy(() -> VolumeTags.checkNotReserved(tags)).hasMessageContaining("reserved");
   }
 
   @Test

@@ -47,7 +47,7 @@ class RemotePoolSystemTest {
       "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\n";
 
   private static final String HEALTH =
-      answer("{\"status\":\"ok\",\"version\":\"0.1.0\",\"instance\":\"6f1c\",\"mode\":\"write\"}");
+      answer("{\"status\":\"ok\",\"version\":\"0.3.0\",\"instance\":\"6f1c\",\"mode\":\"write\"}");
 
   private static final Plan PLAN =
       new Plan(
@@ -97,7 +97,7 @@ class RemotePoolSystemTest {
             null,
             null,
             null,
-            "0.1.0",
+            "0.3.0",
             Instant.EPOCH,
             NetworkNamespace.CURRENT);
     var local =

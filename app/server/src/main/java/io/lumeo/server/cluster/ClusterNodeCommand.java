@@ -9,6 +9,7 @@ import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.host.DeviceAttacher;
 import io.lumeo.service.StopSignal;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -71,6 +72,7 @@ public final class ClusterNodeCommand implements Callable<Integer> {
   private void run(
       NodeConfiguration configuration, ComponentSupervisor supervisor, Runnable onStarted)
       throws IOException, InterruptedException {
+    DeviceAttacher.SYSTEM.requireServable(configuration.dataDirectory());
     nameProcess();
     if (System.getenv(SUPERVISED) != null) {
       Thread.ofPlatform().daemon().name("supervisor").start(ClusterNodeCommand::stopAtEndOfInput);

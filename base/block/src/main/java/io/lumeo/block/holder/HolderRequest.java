@@ -12,7 +12,7 @@ public record HolderRequest(RequestState state, String id) {
   /// attachment's host.
   public enum RequestState {
     NONE,
-    /// The holder is a mount by 0.2.0, which would not answer.
+    /// The entry comes from a [tag of 0.2.0][LegacyHolderTags], and nobody would answer.
     UNSUPPORTED,
     FREEZE,
     FROZEN,

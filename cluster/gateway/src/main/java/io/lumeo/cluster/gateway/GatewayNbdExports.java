@@ -5,7 +5,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
@@ -145,11 +144,6 @@ public final class GatewayNbdExports implements NbdExportProvider {
     @Override
     public String description() {
       return describe(device.isReadOnly());
-    }
-
-    @Override
-    public Optional<NbdContentId> contentId() {
-      return device.contentId();
     }
 
     @Override

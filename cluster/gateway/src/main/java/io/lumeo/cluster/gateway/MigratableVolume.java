@@ -11,12 +11,10 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.GatewayRequest;
-import io.lumeo.nbd.NbdContentId;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -85,13 +83,6 @@ public final class MigratableVolume {
 
   public String name() {
     return location.name();
-  }
-
-  /// Empty if the masters do not report rollbacks.
-  Optional<NbdContentId> contentId() {
-    var seen = location;
-    return Optional.ofNullable(seen.branch())
-        .map(number -> new NbdContentId(seen.lease().volume(), number));
   }
 
   public long sizeBytes() {

@@ -9,13 +9,11 @@ import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.nbd.NbdContentId;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.BitSet;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
@@ -53,10 +51,6 @@ public final class ReplicatedVolume implements BlockDevice {
 
   MigratableVolume shared() {
     return volume;
-  }
-
-  Optional<NbdContentId> contentId() {
-    return volume.contentId();
   }
 
   IoLimits ioLimits() {

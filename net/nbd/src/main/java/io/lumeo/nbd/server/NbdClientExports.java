@@ -7,11 +7,11 @@ import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.block.linux.PeerProcess.PeerCredentials;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.writer.HolderConnection;
 import io.lumeo.nbd.writer.HolderRegistry;
@@ -25,11 +25,16 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The exports as one connection sees them: restricted to its client's grants, and subject to their
 /// holders.
 final class NbdClientExports implements NbdNegotiationHandler {
+  private static final Pattern NAME_OF_OLD_MOUNT =
+      Pattern.compile(
+          "(shared/)?(trim-zeroes/)?(generation|identify|exclusive|attach|attached|take-over|detach)/");
+
   private final NbdServer server;
   private final SocketChannel socket;
 
@@ -43,7 +48,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
   private volatile @Nullable NbdGrant grant;
 
   /// The name of the last export opened.
-  private LegacyExportName opened = LegacyExportName.parse("");
+  private NbdExportName opened = NbdExportName.parse("");
 
   private volatile @Nullable HolderConnection connection;
 
@@ -70,11 +75,15 @@ final class NbdClientExports implements NbdNegotiationHandler {
 
   @Override
   public NbdExport open(String text) throws IOException {
-    var parsed = LegacyExportName.parse(text);
-    var name = parsed.name();
-    var found = findGrant(name.volume(), parsed.request());
-    var export = open(name.volume(), found, name.reconnects() || parsed.request() != null);
-    opened = parsed;
+    if (NAME_OF_OLD_MOUNT.matcher(text).lookingAt()) {
+      throw new StorageException.Unsupported(
+          "this mount or client is of Lumeo 0.2.0, which this server does not support; unmount the"
+              + " volume, and mount it again with release 0.3.0 or later");
+    }
+    var name = NbdExportName.parse(text);
+    var found = findGrant(name.volume(), null);
+    var export = open(name.volume(), found, name.reconnects());
+    opened = name;
     grant = found;
     return export;
   }
@@ -91,26 +100,15 @@ final class NbdClientExports implements NbdNegotiationHandler {
 
   @Override
   public NbdExport select(NbdExport export) throws IOException {
-    var generation = opened.generation();
-    var request = opened.request();
-    if (generation != null
-        && export.contentId().filter(id -> id.generation() != generation).isPresent()) {
-      return InaccessibleExport.replacing(export);
-    }
-    if (request != null) {
-      var _ = execute(new NbdControlRequest(request.operation(), uuidOf(export), request.holder()));
-      return InaccessibleExport.replacing(export);
-    }
     var holders = server.holders();
     if (holders != null) {
-      var joined =
-          holders.connect(export, opened.name(), opened.isGuest(), peer(grant, opened.isGuest()));
+      var joined = holders.connect(export, opened, peer(grant, opened.isGuest()));
       if (joined.isDetached()) {
         joined.close();
         return InaccessibleExport.replacing(export);
       }
       connection = joined;
-    } else if (!opened.name().holder().isEmpty()) {
+    } else if (!opened.holder().isEmpty()) {
       return InaccessibleExport.replacing(export);
     }
 
@@ -206,7 +204,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
   }
 
   boolean trimZeroes() {
-    return opened.name().trimZeroes();
+    return opened.trimZeroes();
   }
 
   /// Resolves another user's names at their first use, which is on the connection's own thread.
@@ -283,6 +281,6 @@ final class NbdClientExports implements NbdNegotiationHandler {
   }
 
   private static String uuidOf(NbdExport export) {
-    return export.contentId().map(NbdContentId::uuid).orElse(export.name());
+    return export.uuid().orElse(export.name());
   }
 }

@@ -58,23 +58,21 @@ public final class HolderRegistry implements AutoCloseable {
   }
 
   /// Registers a connection that enters the transmission phase.
-  ///
-  /// @param isGuest whether it gets a guest's entry
-  public HolderConnection connect(
-      NbdExport export, NbdExportName name, boolean isGuest, NbdPeer peer) throws IOException {
-    var uuid = export.contentId().orElseThrow().uuid();
+  public HolderConnection connect(NbdExport export, NbdExportName name, NbdPeer peer)
+      throws IOException {
+    var uuid = export.uuid().orElseThrow();
     var arbiter = retain(uuid);
     try {
       var connection =
           new HolderConnection(
               export,
               name,
-              isGuest && !export.readOnly(),
+              name.isGuest() && !export.readOnly(),
               peer,
               arbiter,
               () -> {
                 unretain(uuid);
-                resetter.start(uuid, peer.host(), isGuest ? peer.endpoints() : null);
+                resetter.start(uuid, peer.host(), name.isGuest() ? peer.endpoints() : null);
               });
       arbiter.join(connection);
       return connection;
@@ -89,7 +87,7 @@ public final class HolderRegistry implements AutoCloseable {
   /// @throws StorageException.Busy if the volume has another writer
   public void attach(NbdExport export, VolumeHolder requested, NbdPeer peer, boolean takesOver)
       throws IOException {
-    var uuid = export.contentId().orElseThrow().uuid();
+    var uuid = export.uuid().orElseThrow();
     var wanted = peer.asAttachment(requested, store.gateway());
     if (wanted.mayWrite() && export.readOnly()) {
       throw new StorageException.ReadOnly(

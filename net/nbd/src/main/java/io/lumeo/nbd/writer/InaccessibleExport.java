@@ -4,7 +4,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -20,9 +19,7 @@ public record InaccessibleExport(String name, String description, long sizeBytes
   public static InaccessibleExport replacing(NbdExport export) throws IOException {
     try (export) {
       return new InaccessibleExport(
-          export.name(),
-          export.contentId().map(NbdContentId::toString).orElse(""),
-          export.device().sizeBytes());
+          export.name(), export.uuid().orElse(""), export.device().sizeBytes());
     }
   }
 
@@ -66,7 +63,7 @@ public record InaccessibleExport(String name, String description, long sizeBytes
 
   private StorageException failure() {
     return new StorageException.Unavailable(
-        "'%s' was detached by force, taken over or rolled back, or has lost unflushed writes; stop this client, and see the volume's holders and the server's log"
+        "'%s' was detached by force or taken over, or has lost unflushed writes; stop this client, and see the volume's holders and the server's log"
             .formatted(name));
   }
 }

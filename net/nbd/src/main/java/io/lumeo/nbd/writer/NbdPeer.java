@@ -72,9 +72,7 @@ public record NbdPeer(
             .filter(it -> isTrusted() && !it.hasEnded(true))
             .orElse(null),
         null,
-        requested.request().equals(HolderRequest.UNSUPPORTED)
-            ? HolderRequest.UNSUPPORTED
-            : HolderRequest.NONE);
+        HolderRequest.NONE);
   }
 
   boolean isTrusted() {

@@ -7,6 +7,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.PeerProcess.PeerCredentials;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.TestExports;
 import io.lumeo.nbd.client.NbdClient;
@@ -21,6 +22,8 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the prefixes of export names, and the exports of other users.
 class NbdClientExportsTest {
@@ -52,18 +55,43 @@ class NbdClientExportsTest {
     assertThat(content).containsExactly(1, 0, 1);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "identify/disk",
+        "attach/1:m:rw:one/reconnect/disk",
+        "attached/1:m:rw:one/trim-zeroes/generation/0/reconnect/disk",
+        "exclusive/7/generation/0/reconnect/disk",
+        "shared/generation/0/disk"
+      })
+  void mountOfRelease020IsRefusedWithAdvice(String name) throws IOException {
+    try (var server = NbdServerFixture.ofMemory()) {
+      assertThatThrownBy(() -> NbdClient.connect(server.server.addresses().getFirst(), name))
+          .hasMessageContainingAll("Lumeo 0.2.0", "mount it again");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"disk", "reconnect/disk", "shared/disk"})
+  void exportNameInTheGuestXmlOfAnyReleaseOpens(String name) throws IOException {
+    try (var server = NbdServerFixture.ofMemory();
+        var client = NbdClient.connect(server.server.addresses().getFirst(), name)) {
+      client.write(0, MemorySegment.ofArray(new byte[512]));
+    }
+  }
+
   @Test
   void anotherUserGetsNothingWithoutAGrant() throws IOException {
     try (var server = NbdServerFixture.ofMemory();
         var socket = SocketChannel.open()) {
       var exports = new NbdClientExports(server.server, socket, ownCredentials());
       assertThat(exports.list()).isEmpty();
-      for (var name :
-          List.of(
-              "disk", "reconnect/disk", "trim-zeroes/disk", "generation/0/disk", "missing", "")) {
+      for (var name : List.of("disk", "reconnect/disk", "trim-zeroes/disk", "missing", "")) {
 
         assertThatThrownBy(() -> exports.open(name)).isInstanceOf(StorageException.Denied.class);
-        assertThatThrownBy(() -> exports.open("identify/" + name))
+        assertThatThrownBy(() ->
+                exports.execute(
+                    new NbdControlRequest(NbdControlRequest.Operation.IDENTIFY, name, null)))
             .isInstanceOf(StorageException.NotFound.class)
             .hasMessageContaining("has no access");
       }

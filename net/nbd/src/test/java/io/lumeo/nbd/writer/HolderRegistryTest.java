@@ -14,7 +14,6 @@ import io.lumeo.block.holder.VolumeHolder.Access;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.GatedDevice;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdHolderStore;
@@ -102,8 +101,8 @@ class HolderRegistryTest {
     }
 
     @Override
-    public Optional<NbdContentId> contentId() {
-      return Optional.of(new NbdContentId(VOLUME, 0));
+    public Optional<String> uuid() {
+      return Optional.of(VOLUME);
     }
 
     @Override
@@ -285,8 +284,7 @@ class HolderRegistryTest {
 
   /// @param suffix empty for a guest
   private HolderConnection connect(String address, String suffix) throws IOException {
-    return registry.connect(
-        storage, NbdExportName.parse("reconnect/v" + suffix), suffix.isEmpty(), peer(address));
+    return registry.connect(storage, NbdExportName.parse("reconnect/v" + suffix), peer(address));
   }
 
   private static boolean write(BlockDevice device) throws IOException {

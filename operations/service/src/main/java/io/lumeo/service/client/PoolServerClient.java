@@ -73,6 +73,9 @@ public final class PoolServerClient {
   /// @throws IOException if the server does not respond or its token cannot be read
   public static Optional<PoolServerClient> find(Path directory) throws IOException {
     var server = RunningServerInfo.find(directory);
+    if (server.isPresent()) {
+      server.get().requireSupported(directory);
+    }
     return server.isEmpty()
         ? Optional.empty()
         : Optional.of(

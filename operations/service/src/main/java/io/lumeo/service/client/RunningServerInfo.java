@@ -6,6 +6,7 @@ import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.StorageDirectories;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -163,6 +164,16 @@ public record RunningServerInfo(
   void requireAlive(Duration limit) throws IOException {
     if (!PoolServerClient.health(rest(), limit).instance().equals(instance)) {
       throw new IOException("a different server is listening on the pool server's port");
+    }
+  }
+
+  /// Commands work with a server of the previous release, but not with an older one.
+  void requireSupported(Path directory) throws StorageException {
+    if (version.startsWith("0.1.") || version.startsWith("0.2.")) {
+      throw new StorageException.Unsupported(
+          ("the server for %s (process %d) runs Lumeo %s, and a live upgrade needs 0.3.0; unmount"
+                  + " its volumes with that release, stop it, and start it with this one")
+              .formatted(directory, pid, HumanFormat.sanitize(version)));
     }
   }
 

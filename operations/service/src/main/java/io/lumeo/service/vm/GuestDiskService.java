@@ -117,7 +117,7 @@ public record GuestDiskService(LocalServiceContext context) {
     }
   }
 
-  /// A guest without an entry has no connection either, since an upgrade from 0.2.0.
+  /// A guest without an entry has no connection to close.
   private static void reconnectAndResize(
       StorageSystem system, LibvirtDomain domain, DomainDisk disk, Volume volume)
       throws StorageException {

@@ -7,17 +7,12 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -105,26 +100,17 @@ class VolumeHoldersIT {
   }
 
   @Test
-  void theMountsOfThePreviousReleaseKeepTheirVolumeButAQueryCreatesNone() throws IOException {
+  void holderInTheTagsOfRelease020KeepsItsVolumeUntilItIsDetached() throws IOException {
     server.stop();
     try (var pool = ThinVolumeManager.open(PoolFiles.in(directory.resolve("pool")), null)) {
       pool.relabel(pool.get("vol0").id(), "vol0", Set.of("lumeo.attached-by=1:m:rw:local@one"));
     }
     server = server.restart();
-    try (var remote = new Guest("attached/1:m:rw:one/trim-zeroes/generation/0/reconnect/vol0")) {
-      query("take-over/2:n:rw:two/vol0");
-      assertThat(lumeo("snapshot create vol0 unasked").stdout())
-          .contains("cannot freeze the client");
-      assertThat(remote.write(1)).isTrue();
-      NbdClient.connect(socket(), "detach/1:m:rw:one/vol0").close();
-      assertThat(remote.write(1)).isFalse();
-    }
 
-    try (var local = new Guest("exclusive/7/generation/0/reconnect/vol0")) {
-      restart();
-      lumeo("snapshot rollback vol0@s -y").expectExit(7);
-      assertThat(local.write(2)).isTrue();
-    }
+    assertThat(lumeo("snapshot create vol0 unasked").stdout()).contains("cannot freeze the client");
+    assertThat(lumeo("snapshot rollback vol0@s -y").expectExit(7).stderr()).contains("local@one");
+    lumeo("volume detach vol0 --force --yes").expectSuccess();
+    lumeo("snapshot rollback vol0@s -y").expectSuccess();
   }
 
   /// A copy of the pool stands for the victim, because an attacker's server can report any UUID.
@@ -171,24 +157,6 @@ class VolumeHoldersIT {
       }
     } finally {
       lumeo("volume detach --force --yes " + device).expectSuccess();
-    }
-  }
-
-  /// Sends `NBD_OPT_INFO` and `NBD_OPT_ABORT`.
-  private void query(String export) throws IOException {
-    var name = export.getBytes(StandardCharsets.UTF_8);
-    var request = ByteBuffer.allocate(1024).putInt(1);
-    request
-        .putLong(NbdProtocol.IHAVEOPT)
-        .putInt(NbdProtocol.OPT_INFO)
-        .putInt(name.length + 6)
-        .putInt(name.length)
-        .put(name)
-        .putShort((short) 0);
-    request.putLong(NbdProtocol.IHAVEOPT).putInt(NbdProtocol.OPT_ABORT).putInt(0);
-    try (var channel = SocketChannel.open(socket())) {
-      channel.write(request.flip());
-      assertThat(Channels.newInputStream(channel).readAllBytes()).hasSizeGreaterThan(100);
     }
   }
 

@@ -76,7 +76,6 @@ public final class VolumeTags {
   private static final String CREATED = "lumeo.created=";
   private static final String IDENTITY = "lumeo.id=";
   private static final String SEQUENCE = "lumeo.sequence=";
-  private static final String GENERATION = "lumeo.generation=";
   private static final String TRASH = "lumeo.trash=";
   private static final String TRASH_UNTIL = "lumeo.trash-until=";
   private static final String HOLD = "lumeo.hold=";
@@ -84,6 +83,9 @@ public final class VolumeTags {
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String ENCRYPTED = "lumeo.encrypted=";
   private static final String KEY_FILE = "lumeo.key-file=";
+
+  /// Releases 0.2.0 and 0.3.0 set it at a rollback. Nothing reads it.
+  private static final String GENERATION = "lumeo.generation=";
 
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
@@ -110,22 +112,6 @@ public final class VolumeTags {
     return valueOf(SEQUENCE, tags)
         .filter(number -> NUMBER.matcher(number).matches())
         .map(Long::valueOf);
-  }
-
-  /// The number of times that the content of a pool's volume has been replaced.
-  public static long generationIn(Collection<String> tags) {
-    return valueOf(GENERATION, tags)
-        .filter(NUMBER.asMatchPredicate())
-        .map(Long::valueOf)
-        .orElse(0L);
-  }
-
-  /// Returns the tags with the next [generation][#generationIn].
-  public static SortedSet<String> withNextGeneration(Collection<String> tags) {
-    var next = new TreeSet<>(tags);
-    next.removeIf(tag -> tag.startsWith(GENERATION));
-    next.add(GENERATION + (generationIn(tags) + 1));
-    return next;
   }
 
   /// The tag of the replacement that a rollback creates for the volume or snapshot with this uuid.
