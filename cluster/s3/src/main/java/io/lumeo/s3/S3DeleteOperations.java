@@ -278,8 +278,8 @@ final class S3DeleteOperations {
     return found.stream().findFirst();
   }
 
-  /// Some clients always ask to bypass. That is audited and needs protocol 1.2, so it is passed on
-  /// only for a version with a retention.
+  /// Some clients always ask to bypass. That is audited, so it is passed on only for a version with
+  /// a retention.
   private void purge(FileVersion file, boolean bypassGovernance) throws IOException {
     if (bypassGovernance && S3ObjectMetadata.retention(file.metadata()).isPresent()) {
       files.apply(new ClusterFileChange.PurgeBypassingGovernance(file.id()));

@@ -179,9 +179,7 @@ class RepositoryTest {
   /// instead.
   @ParameterizedTest
   @CsvSource({
-    "wire-1.1.txt, 96b477ab51f445bc196b91286518f7f6d29963d7025b132fa0cda71abf5aeff9",
     "log-1.1.txt, c20738eeb621f048505457e70462f8766fc92d61c185cdef9ea2c1a9e060ac22",
-    "wire-1.2.txt, ed6990ee54ea47cd239b325caa2111b7686e2223d79eef6c0491fb47730455c3",
     "log-1.2.txt, f719bc882002852b8e32766f2e270b0b4a36e603c564a30fec95406927a8f708",
     "wire-1.3.txt, c99cb7ca2bcf185872c77dea217352bf527ce71a596b3f547dddf07219e624ad",
     "log-1.3.txt, d24fdc3a117d585afe24f206c407c152464fee3b2fb83bf52cb9f67cafd754a4"

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.util.List;
@@ -57,14 +56,6 @@ class AttachedToTagTest {
     it.assertFilled(it.cluster.attach("gateway-2", "snapshot"), 1);
     it.assertFilled(it.cluster.attach("gateway-2", "clone"), 1);
     assertThat(it.volume.hasEnded()).isFalse();
-  }
-
-  @Test
-  void theTagIsRefusedWhileAMasterWouldIgnoreIt() throws IOException {
-    var it = new ClusterScenario(new Random(1));
-    it.cluster.oldestMaster = () -> ProtocolVersion.FIRST;
-
-    assertRefused(() -> attachTo(it, "gateway-2"), Code.REFUSED, "still runs protocol 1.1");
   }
 
   private static void attachTo(ClusterScenario it, String node) throws ClusterException {

@@ -13,8 +13,6 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.cluster.protocol.GatewayRequest;
-import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import java.io.IOException;
@@ -183,28 +181,6 @@ class LiveMigrationTest {
 
     assertRefused(() -> writeAndFlush(destination, 2), Code.REFUSED, "attached to gateway-1");
     writeAndFlush(source, 3);
-  }
-
-  @Test
-  void theDestinationIsRefusedIfTheSourceGatewayIsOlder() {
-    cluster.intercept((from, _, request, service) ->
-        request instanceof GatewayRequest.ReadVolume
-            ? ClusterException.failure(Code.INVALID, "finish the upgrade")
-            : service.handle(from, request));
-
-    assertRefused(() -> open("gateway-2"), Code.BUSY, "finish the upgrade");
-  }
-
-  @Test
-  void theDestinationIsRefusedIfTheLeaderIsOlder() {
-    cluster.intercept((from, _, request, service) ->
-        service.handle(
-            from,
-            request instanceof MasterRequest.AcquireLease it
-                ? new MasterRequest.AcquireLease(it.gateway(), it.volume(), it.attachment())
-                : request));
-
-    assertRefused(() -> open("gateway-2"), Code.BUSY, "in use at gateway gateway-1");
   }
 
   private MigratableVolume open(String gateway) throws ClusterException {

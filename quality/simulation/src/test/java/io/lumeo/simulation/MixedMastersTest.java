@@ -40,33 +40,13 @@ class MixedMastersTest {
   }
 
   @Test
-  void aNewClusterIsActivatedByItsFirstCommandWithoutWaitingForAllMasters() throws IOException {
+  void aNewClusterIsActivatedByItsFirstCommand() throws IOException {
     var cluster = clusterWithoutDatanodes();
-    cluster.hasUnknownMaster = true;
+
     cluster.rollBackMasters(0);
 
     cluster.runUntil("a command is applied", () -> cluster.state().lastCommandIndex() > 0);
 
-    assertThat(cluster.state().files().isProtocolActivated()).isTrue();
-  }
-
-  @Test
-  void anUpgradedClusterIsActivatedOnceTheLastMasterHasAnswered() throws IOException {
-    var cluster = clusterWithoutDatanodes();
-    cluster.oldestMaster = () -> new ProtocolVersion(1, 2);
-    cluster.rollBackMasters(0);
-    cluster.call(
-        new ClusterFileRequest.ApplyChange(
-            1, new ClusterFileChange.SetProperty("key", null, "value")));
-
-    cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
-    cluster.hasUnknownMaster = true;
-    cluster.names(PeerIdentity.Role.MASTER).forEach(cluster::restart);
-    cluster.run(Duration.ofMinutes(2));
-    assertThat(cluster.state().files().isProtocolActivated()).isFalse();
-
-    cluster.hasUnknownMaster = false;
-    cluster.run(Duration.ofSeconds(2));
     assertThat(cluster.state().files().isProtocolActivated()).isTrue();
   }
 

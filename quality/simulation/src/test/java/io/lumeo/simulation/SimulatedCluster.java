@@ -140,9 +140,6 @@ final class SimulatedCluster {
   /// The oldest master version, as reported to the masters.
   Supplier<ProtocolVersion> oldestMaster = () -> NextProtocolVersion.NUMBER;
 
-  /// Whether some master has never reported its version.
-  boolean hasUnknownMaster;
-
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedNetwork network;
   final SimulatedReplicatedLog log;
@@ -517,7 +514,7 @@ final class SimulatedCluster {
             new MasterSettings(
                 "simulated",
                 timings,
-                assumed -> hasUnknownMaster ? assumed : oldestMaster.get(),
+                () -> oldestMaster.get(),
                 NextProtocolVersion::requiredBy,
                 2L << 30));
 

@@ -10,10 +10,11 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Reads the tags in which release 0.2.0 records remote attachments and Kubernetes nodes.
+/// Reads the tags in which release 0.2.0 recorded remote attachments and Kubernetes nodes. They
+/// remain in the catalogs, logs and backups that it wrote.
 public final class LegacyHolderTags {
   /// Precedes `ID:MACHINE:rw:CLIENT@HOST`, or `ro` for a reader.
-  public static final String ATTACHED_BY = "lumeo.attached-by=";
+  private static final String ATTACHED_BY = "lumeo.attached-by=";
 
   /// Precedes the name of the only gateway that may serve a volume.
   public static final String ATTACHED_TO = "lumeo.attached-to=";
@@ -24,7 +25,7 @@ public final class LegacyHolderTags {
 
   private LegacyHolderTags() {}
 
-  /// Parses what follows [#ATTACHED_BY]. In an export name, it has no client.
+  /// Parses what follows [#ATTACHED_BY].
   public static Optional<VolumeHolder> parse(String value) {
     return Optional.of(ATTACHMENT.matcher(value))
         .filter(Matcher::matches)
@@ -51,7 +52,7 @@ public final class LegacyHolderTags {
   }
 
   /// The rest of each tag with a prefix.
-  public static List<String> values(String prefix, Collection<String> tags) {
+  private static List<String> values(String prefix, Collection<String> tags) {
     return tags.stream()
         .filter(tag -> tag.startsWith(prefix))
         .map(tag -> tag.substring(prefix.length()))

@@ -154,15 +154,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   public VersionedFileStore prefetch(String path, String directory, List<String> properties)
       throws IOException {
     var request = new ClusterFileRequest.Prefetch(path, directory, properties);
-    try {
-      return new ClusterFileStore(
-          client, bridge, onClose, new PrefetchedAnswers(request, call(request)));
-    } catch (ClusterException e) {
-      if (e.code() != Code.INVALID) {
-        throw e;
-      }
-      return this; // the leader runs protocol 1.1, and answers the queries one by one
-    }
+    return new ClusterFileStore(
+        client, bridge, onClose, new PrefetchedAnswers(request, call(request)));
   }
 
   @Override

@@ -74,7 +74,7 @@ final class GarbageCollectionRun {
             failure -> retryIfFull(failure, waits, () -> evacuate(segment, next, waits + 1)));
   }
 
-  /// Succeeds only once uploads are accepted. A leader of protocol 1.2 cannot tell.
+  /// Succeeds only once uploads are accepted.
   private void finish(ClusterFileStats stats, int waits) {
     context
         .loop()
@@ -91,13 +91,7 @@ final class GarbageCollectionRun {
                 result.complete(stats);
               }
             },
-            failure -> {
-              if (failure.code() != ClusterException.Code.INVALID) {
-                result.completeExceptionally(failure);
-              } else {
-                result.complete(stats); // an older leader rejects the request
-              }
-            });
+            result::completeExceptionally);
   }
 
   private void retryIfFull(ClusterException failure, int waits, Runnable retry) {

@@ -81,16 +81,6 @@ class ClusterFileStorePrefetchTest implements RpcTransport {
   }
 
   @Test
-  void aLeaderOfProtocol11AnswersTheQueriesOneByOne() throws IOException {
-    oldLeader = true;
-
-    download(prefetch());
-
-    assertThat(sent)
-        .containsExactly("Prefetch", "GetProperty", "ListRules", "Head", "LocateSpans", "Read");
-  }
-
-  @Test
   void aRepeatedQueryReachesTheLeaderAndDiscardsTheOlderAnswers() throws IOException {
     var files = prefetch();
 

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.gateway;
 
-import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -68,14 +67,7 @@ final class GatewayLease {
   }
 
   static VolumeHolders holdersOf(MasterRequest.VolumeAttachment attachment) {
-    return Objects.requireNonNullElseGet(
-        attachment.holders(),
-        () ->
-            new VolumeHolders(
-                0,
-                attachment.remoteAttachments().stream()
-                    .flatMap(value -> LegacyHolderTags.parse(value).stream())
-                    .toList()));
+    return Objects.requireNonNullElse(attachment.holders(), VolumeHolders.NONE);
   }
 
   VolumeLease id() {

@@ -50,7 +50,7 @@ public final class MigratableVolume {
   private final GatewayContext context;
   private final Supplier<CompletableFuture<LeaseLocation>> locator;
 
-  /// Null if it must never stand by, as when the masters do not report rollbacks.
+  /// Null if it must never stand by.
   private final @Nullable Long branch;
 
   private final CompletableFuture<Ack> closed = new CompletableFuture<>();

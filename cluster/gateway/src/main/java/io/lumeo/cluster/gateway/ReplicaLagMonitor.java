@@ -114,7 +114,7 @@ final class ReplicaLagMonitor {
             },
             failure -> {
               if (failure.code() != ClusterException.Code.UNREACHABLE) {
-                onAnswer(Condition.IDLE); // for example, it runs protocol 1.1
+                onAnswer(Condition.IDLE);
               }
               result.complete(false);
             });

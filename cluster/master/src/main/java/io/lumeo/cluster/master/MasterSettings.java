@@ -4,18 +4,18 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 
 /// The configuration of a master.
 ///
 /// @param minMasterVersion the lowest protocol version among the masters, which must be able to
-///   read every log entry. Its argument is the version to assume for one that has never answered
+///   read every log entry
 /// @param requiredVersion the first version whose masters can read a command
 /// @param heapBytes the maximum heap size of this master
 public record MasterSettings(
     String clusterUuid,
     ClusterTimeouts timings,
-    UnaryOperator<ProtocolVersion> minMasterVersion,
+    Supplier<ProtocolVersion> minMasterVersion,
     Function<ClusterMetadataCommand, ProtocolVersion> requiredVersion,
     long heapBytes) {
   /// Returns the limit on the metadata's estimated heap usage. The metadata must fit twice while a

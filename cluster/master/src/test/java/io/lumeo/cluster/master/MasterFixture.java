@@ -33,7 +33,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 
 /// A fixture with the term of a single master, the volume `v`, and fake datanodes `a`, `b` and `c`.
 public final class MasterFixture {
@@ -48,7 +47,7 @@ public final class MasterFixture {
   public final LeaderTermContext term;
 
   /// See [MasterSettings#minMasterVersion].
-  public UnaryOperator<ProtocolVersion> minMasterVersion = _ -> ProtocolVersion.CURRENT;
+  public ProtocolVersion minMasterVersion = ProtocolVersion.CURRENT;
 
   /// The history that the datanodes report.
   public DatanodeRequest.HistoryReply history = new DatanodeRequest.HistoryReply(1, 0, 0);
@@ -73,7 +72,7 @@ public final class MasterFixture {
         new MasterSettings(
             "cluster",
             ClusterTimeouts.STANDARD,
-            assumed -> minMasterVersion.apply(assumed),
+            () -> minMasterVersion,
             ClusterMetadataCommandCodec::requiredVersion,
             HEAP_BYTES);
     term =

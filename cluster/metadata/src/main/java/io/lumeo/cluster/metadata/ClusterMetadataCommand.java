@@ -4,7 +4,6 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.lang.foreign.MemorySegment;
@@ -54,10 +53,7 @@ public sealed interface ClusterMetadataCommand {
   /// version's data stays until [ReleaseUnlinked], a bucket's rule sets only its versioning, and
   /// segments may use the reserve. Starts a scan that marks the existing trash. Idempotent, and
   /// never undone.
-  record ActivateProtocol() implements FileMaintenanceCommand {
-    /// The version that it activates.
-    public static final ProtocolVersion VERSION = new ProtocolVersion(1, 3);
-  }
+  record ActivateProtocol() implements FileMaintenanceCommand {}
 
   /// Removes those of these versions that are noncurrent and have expired at a time.
   record ExpireDueVersions(List<Long> versions, Instant at) implements FileMaintenanceCommand {}

@@ -41,56 +41,11 @@ public final class ClusterMetadataCommandCodec {
     }
   }
 
-  /// The first version whose masters can read and enforce the command. `LogFormatTest` fails if a
-  /// new command is not distinguished here.
+  /// The oldest supported version whose masters can read and enforce the command. No command is
+  /// newer than the previous version yet; `LogFormatTest` fails until a new one is distinguished
+  /// here.
   public static ProtocolVersion requiredVersion(ClusterMetadataCommand command) {
-    if (requiresThirdVersion(command)) {
-      return new ProtocolVersion(1, 3);
-    }
-    return requiresSecondVersion(command) ? new ProtocolVersion(1, 2) : ProtocolVersion.FIRST;
-  }
-
-  private static boolean requiresThirdVersion(ClusterMetadataCommand command) {
-    return switch (command) {
-      case ClusterMetadataCommand.Batch c ->
-          c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresThirdVersion);
-      case ClusterMetadataCommand.ChangeVolumes c -> c.change().setsHolders();
-      case ClusterMetadataCommand.ActivateProtocol _ -> true;
-      case ClusterMetadataCommand.ReleaseUnlinked _ -> true;
-      case ClusterMetadataCommand.ResumeExpiry _ -> true;
-      case ClusterMetadataCommand.ChangeFiles c -> inherits(c.change());
-      default -> false;
-    };
-  }
-
-  private static boolean inherits(ClusterFileChange change) {
-    return switch (change) {
-      case ClusterFileChange.SetRule c -> c.rule().inherits() != null;
-      case ClusterFileChange.SetRuleReplicas c -> c.rule().inherits() != null;
-      default -> false;
-    };
-  }
-
-  private static boolean requiresSecondVersion(ClusterMetadataCommand command) {
-    return switch (command) {
-      case ClusterMetadataCommand.Batch c ->
-          c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresSecondVersion);
-      case ClusterMetadataCommand.ChangeVolumes c ->
-          c.change().restrictedVolumes().findAny().isPresent() || c.change().setsReplicas();
-      case ClusterMetadataCommand.ChangeFiles c -> requiresSecondVersion(c.change());
-      case ClusterMetadataCommand.RevokeTokens _, ClusterMetadataCommand.FileMaintenanceCommand _ ->
-          true;
-      default -> false;
-    };
-  }
-
-  private static boolean requiresSecondVersion(ClusterFileChange change) {
-    return switch (change) {
-      case ClusterFileChange.S3Change _, ClusterFileChange.SetRuleReplicas _ -> true;
-      case ClusterFileChange.SetRule c -> c.rule().redundancy().minReplicas() != null;
-      case ClusterFileChange.CreateSegment c -> c.redundancy().minReplicas() != null;
-      default -> false;
-    };
+    return ProtocolVersion.PREVIOUS;
   }
 
   private static void write(BinaryEncoder out, ClusterMetadataCommand command) {

@@ -48,7 +48,6 @@ class LogFormatTest {
       for (var entry : recorded(version, "entry")) {
         var command = ClusterMetadataCommandCodec.decode(HEX.parseHex(entry.split(" ", -1)[1]));
         assertEquals(entry, entry(command), "an entry of " + version);
-        assertFalse(version.isBefore(ClusterMetadataCommandCodec.requiredVersion(command)), entry);
       }
     }
   }
@@ -60,7 +59,7 @@ class LogFormatTest {
       assertTrue(
           recorded(ClusterMetadataCommandCodec.requiredVersion(command), "entry").stream()
               .anyMatch(entry -> entry.startsWith(kind)),
-          "ClusterMetadataCommandCodec.since is wrong about " + kind);
+          "ClusterMetadataCommandCodec.requiredVersion is wrong about " + kind);
     }
   }
 

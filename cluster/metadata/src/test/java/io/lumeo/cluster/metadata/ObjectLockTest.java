@@ -5,11 +5,9 @@ import static io.lumeo.cluster.protocol.files.ObjectRetention.Mode.COMPLIANCE;
 import static io.lumeo.cluster.protocol.files.ObjectRetention.Mode.GOVERNANCE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
@@ -17,7 +15,6 @@ import io.lumeo.cluster.protocol.files.ObjectLockConfig;
 import io.lumeo.cluster.protocol.files.ObjectRetention;
 import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
-import io.lumeo.testing.RecordSamples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -172,15 +169,6 @@ class ObjectLockTest {
         new ClusterMetadataCommand.ChangeFiles(
             0, new ClusterFileChange.Purge(id), model.now.plus(Duration.ofDays(19)));
     assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, loaded.apply(purge));
-  }
-
-  @Test
-  void changesWaitUntilAllMastersAreUpgraded() {
-    for (var change : RecordSamples.of(ClusterFileChange.S3Change.class)) {
-      var command = new ClusterMetadataCommand.ChangeFiles(0, change, model.now);
-      assertTrue(
-          ProtocolVersion.FIRST.isBefore(ClusterMetadataCommandCodec.requiredVersion(command)));
-    }
   }
 
   private static ClusterFileChange configure(String bucket, ObjectLockConfig config) {

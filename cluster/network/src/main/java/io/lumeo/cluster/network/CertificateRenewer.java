@@ -189,7 +189,7 @@ public final class CertificateRenewer {
     report(() -> loop.schedule(REPORT_PERIOD, this::reportPeriodically));
   }
 
-  /// A failure is harmless, because the report is repeated. A leader that runs 0.1.0 rejects it.
+  /// A failure is harmless, because the report is repeated.
   private void report(Runnable afterwards) {
     if (credentials.isExpired()) {
       afterwards.run();

@@ -22,7 +22,6 @@ final class FileListingCodec {
       out.json(next);
     }
     out.flag(page.stale());
-    // Since protocol 1.3. Older peers stop reading before it.
     if (page.files().stream().anyMatch(it -> it.trashed() != null)) {
       page.files().forEach(it -> out.optionalFlag(it.trashed()));
     }

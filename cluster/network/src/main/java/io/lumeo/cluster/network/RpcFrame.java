@@ -32,7 +32,7 @@ record RpcFrame(Kind kind, long id, byte[] body, MemorySegment data) {
     READ,
     DONE,
     DATA,
-    /// A page of a file listing, packed by [FileListingCodec]. Since protocol 1.2.
+    /// A page of a file listing, packed by [FileListingCodec].
     LISTING
   }
 

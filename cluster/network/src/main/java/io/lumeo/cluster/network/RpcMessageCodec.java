@@ -122,7 +122,7 @@ final class RpcMessageCodec {
     if (reply instanceof DatanodeRequest.DataReply data) {
       return new RpcFrame(RpcFrame.Kind.DATA, id, EMPTY, data.bytes());
     }
-    if (reply instanceof FileListingPage page && schema.supports(RpcFrame.Kind.LISTING)) {
+    if (reply instanceof FileListingPage page) {
       return new RpcFrame(
           RpcFrame.Kind.LISTING, id, FileListingCodec.encode(page), RpcFrame.NO_DATA);
     }

@@ -7,11 +7,9 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,18 +23,15 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 final class WireSchema {
   /// The schema for a peer that supports all fields of this build.
-  static final WireSchema CURRENT = new WireSchema(Map.of(), EnumSet.allOf(RpcFrame.Kind.class));
+  static final WireSchema CURRENT = new WireSchema(Map.of());
 
   private static final Map<ProtocolVersion, WireSchema> OLDER = new ConcurrentHashMap<>();
 
   /// Field names by record name. Unlisted records are sent unchanged.
   private final Map<String, Set<String>> known;
 
-  private final Set<RpcFrame.Kind> frameKinds;
-
-  private WireSchema(Map<String, Set<String>> known, Set<RpcFrame.Kind> frameKinds) {
+  private WireSchema(Map<String, Set<String>> known) {
     this.known = known;
-    this.frameKinds = frameKinds;
   }
 
   /// @param peer a version that does not conflict with this build's
@@ -44,10 +39,6 @@ final class WireSchema {
     return peer.isBefore(ProtocolVersion.CURRENT)
         ? OLDER.computeIfAbsent(peer, WireSchema::read)
         : CURRENT;
-  }
-
-  boolean supports(RpcFrame.Kind kind) {
-    return frameKinds.contains(kind);
   }
 
   /// As [JsonRecordMapper#fields].
@@ -102,7 +93,7 @@ final class WireSchema {
   /// Parses the lines of a recorded schema.
   static WireSchema parse(Collection<String> recording) {
     var known = new HashMap<String, Set<String>>();
-    var frameKinds = EnumSet.noneOf(RpcFrame.Kind.class);
+
     for (var line : recording) {
       var tokens = line.split(" ", -1);
       if (tokens[0].equals("record") || tokens[0].equals("field")) {
@@ -110,10 +101,8 @@ final class WireSchema {
         if (tokens[0].equals("field")) {
           names.add(tokens[2]);
         }
-      } else if (line.startsWith("constant RpcFrame.Kind ")) {
-        frameKinds.add(RpcFrame.Kind.valueOf(tokens[3].toUpperCase(Locale.ROOT)));
       }
     }
-    return new WireSchema(known, frameKinds);
+    return new WireSchema(known);
   }
 }

@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.SeededTest;
@@ -60,16 +59,12 @@ class RpcMessageCodecTest {
   }
 
   @Test
-  void aListingIsBinaryExceptForAPeerOfProtocol11() throws IOException {
+  void aListingIsBinary() throws IOException {
     var request = new ClusterFileRequest.ListFiles(WireFormat.LISTING_QUERY, false);
-    var binary = RpcMessageCodec.reply(1, WireFormat.LISTING, WireSchema.CURRENT);
-    var json =
-        RpcMessageCodec.reply(1, WireFormat.LISTING, WireSchema.of(new ProtocolVersion(1, 1)));
+    var frame = RpcMessageCodec.reply(1, WireFormat.LISTING, WireSchema.CURRENT);
 
-    assertThat(binary.kind()).isEqualTo(RpcFrame.Kind.LISTING);
-    assertThat(json.kind()).isEqualTo(RpcFrame.Kind.JSON);
-    assertThat(RpcMessageCodec.reply(overTheWire(binary), request)).isEqualTo(WireFormat.LISTING);
-    assertThat(RpcMessageCodec.reply(overTheWire(json), request)).isEqualTo(WireFormat.LISTING);
+    assertThat(frame.kind()).isEqualTo(RpcFrame.Kind.LISTING);
+    assertThat(RpcMessageCodec.reply(overTheWire(frame), request)).isEqualTo(WireFormat.LISTING);
   }
 
   @Test

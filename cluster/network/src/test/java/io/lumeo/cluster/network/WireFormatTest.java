@@ -39,14 +39,15 @@ class WireFormatTest {
         .isEmpty();
   }
 
+  /// Nodes of protocol 1.3 accept `UpdateRemoteAttachments`, but never send it.
   @Test
-  void theMessagesAreCompatibleWithEveryRecordedVersion() throws IOException {
-    for (int minor = ProtocolVersion.FIRST.minor(); minor <= CURRENT.minor(); minor++) {
-      var version = new ProtocolVersion(CURRENT.major(), minor);
-      var recorded = Files.readAllLines(recording(version));
-      assertThat(recorded).hasSizeGreaterThan(300);
-      assertThat(incompatibilities(recorded, WireFormat.facts())).as("with %s", version).isEmpty();
-    }
+  void theMessagesAreCompatibleWithThePreviousVersion() throws IOException {
+    var recorded = Files.readAllLines(recording(ProtocolVersion.PREVIOUS));
+
+    assertThat(recorded).hasSizeGreaterThan(300);
+    assertThat(ProtocolVersion.PREVIOUS.minor()).isEqualTo(CURRENT.minor() - 1);
+    assertThat(incompatibilities(recorded, WireFormat.facts()))
+        .allMatch(fact -> fact.contains("MasterRequest.UpdateRemoteAttachments"));
   }
 
   @Test

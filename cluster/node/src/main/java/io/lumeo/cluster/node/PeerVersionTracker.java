@@ -66,17 +66,15 @@ final class PeerVersionTracker {
     }
   }
 
-  /// The lowest version among the masters.
-  ///
-  /// @param assumed the version of a master that has not answered since this one started
-  ProtocolVersion minMasterVersion(ProtocolVersion assumed) {
+  /// The lowest version among the masters. One that has not answered may run the previous one.
+  ProtocolVersion minMasterVersion() {
     return log.status().members().stream()
         .map(member ->
             Optional.ofNullable(byNode.get(member.node()))
                 .map(SoftwareVersion::protocol)
-                .orElse(assumed))
+                .orElse(ProtocolVersion.PREVIOUS))
         .min(Comparator.naturalOrder())
-        .orElse(assumed);
+        .orElse(ProtocolVersion.PREVIOUS);
   }
 
   /// Wraps the service to add versions to status responses.

@@ -134,7 +134,7 @@ class MasterDiskTest {
             new MasterSettings(
                 credentials.clusterUuid(),
                 ClusterTimeouts.STANDARD,
-                _ -> ProtocolVersion.CURRENT,
+                () -> ProtocolVersion.CURRENT,
                 ClusterMetadataCommandCodec::requiredVersion,
                 HEAP_BYTES));
     await()

@@ -206,10 +206,10 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   /// Deletes a group of orphan extents, or all replicas on a datanode that missed the restore.
   record Discard(String orphanId) implements BackupRequest<Ack> {}
 
-  /// Ends the pause of expiry that a restore began. Requires protocol 1.3.
+  /// Ends the pause of expiry that a restore began.
   record ResumeExpiry() implements BackupRequest<Ack> {}
 
-  /// Asks any master which leader it follows. Requires protocol 1.2.
+  /// Asks any master which leader it follows.
   record GetLeader() implements ClusterAdminRequest<LeaderReply> {}
 
   /// The reply to [GetLeader].
@@ -218,6 +218,6 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   /// @param leader null if it knows none
   record LeaderReply(String node, @Nullable String leader) {}
 
-  /// Asks any master about its own metadata disk. Requires protocol 1.3.
+  /// Asks any master about its own metadata disk.
   record GetMasterHealth() implements ClusterAdminRequest<MasterHealth> {}
 }

@@ -31,9 +31,9 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   ///
   /// @param id the id of the created object
   /// @param version the version with this id, if the object is a version and still exists
-  /// @param bucket that of the version, if any; since protocol 1.2
+  /// @param bucket that of the version, if any
   /// @param closesSegment true if the writer must upload no more to the segment, because one of its
-  ///   datanodes is full; since protocol 1.3
+  ///   datanodes is full
   record ChangeReply(
       long id,
       Instant at,
@@ -54,7 +54,7 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   record VersionReply(@Nullable FileVersion version, boolean stale) {}
 
   /// Combines the queries that serving one file takes, so that they cost one round trip and one
-  /// leadership check. Since protocol 1.2.
+  /// leadership check.
   ///
   /// @param directory the path whose rule is wanted
   /// @param properties at most [#MAX_PROPERTIES] keys; further ones are ignored
@@ -149,7 +149,7 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// Returns an idle segment with free space, creating one if necessary. The caller attaches its
   /// volume.
   ///
-  /// @param forCompaction true to use the datanodes' reserve if necessary; since protocol 1.3
+  /// @param forCompaction true to use the datanodes' reserve if necessary
   record AllocateSegment(
       RedundancyPolicy redundancy, List<Long> avoid, @Nullable Boolean forCompaction)
       implements ClusterFileRequest<SegmentAssignment> {}
@@ -161,7 +161,7 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// segment's end.
   record BeginAppend(long segment) implements ClusterFileRequest<FileSegment> {}
 
-  /// Asks whether files can be written. Since protocol 1.3.
+  /// Asks whether files can be written.
   record GetWriteCapacity() implements ClusterFileRequest<WriteCapacity> {}
 
   /// The reply to a [GetWriteCapacity].
@@ -176,7 +176,7 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   // Garbage collection
 
   /// Names the versions that a client is downloading, whose data must outlast their removal. It
-  /// replaces the client's previous report. Since protocol 1.3.
+  /// replaces the client's previous report.
   ///
   /// @param client a random number
   /// @param sequence increases with each report
@@ -191,7 +191,7 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// `NO_SPACE` if none of them can be copied.
   ///
   /// @param below if not null, claims the newest segment with a lower id that is worth compacting
-  ///   on a nearly full datanode; since protocol 1.3
+  ///   on a nearly full datanode
   record ClaimSparseSegment(@Nullable Long below)
       implements ClusterFileRequest<SegmentAssignment> {}
 

@@ -30,13 +30,6 @@ public sealed interface ClusterVolumeChange {
             && c.changes().stream().anyMatch(ClusterVolumeChange::setsReplicas));
   }
 
-  /// Whether this change is or contains a [SetHolders].
-  default boolean setsHolders() {
-    return this instanceof SetHolders
-        || (this instanceof Batch c
-            && c.changes().stream().anyMatch(ClusterVolumeChange::setsHolders));
-  }
-
   private static Stream<String> ifRestricted(String volume, Collection<String> tags) {
     return VolumeTags.attachedToIn(tags).map(_ -> volume).stream();
   }
@@ -108,11 +101,10 @@ public sealed interface ClusterVolumeChange {
   record Batch(List<ClusterVolumeChange> changes) implements ClusterVolumeChange {}
 
   /// Changes the replica counts of a volume and its snapshots, even while it is attached. A shared
-  /// extent keeps the highest count among the volumes that reference it. Requires protocol 1.2.
+  /// extent keeps the highest count among the volumes that reference it.
   record SetReplicas(String volume, ReplicaCounts counts) implements ClusterVolumeChange {}
 
   /// Replaces the holders of a volume, or fails with `STALE` if they are no longer `expected`.
-  /// Requires protocol 1.3.
   ///
   /// @param forced whether the leader also ends the volume's lease, so that no gateway acts on the
   ///   old record afterwards; not in a [Batch]

@@ -85,7 +85,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
     }
   }
 
-  /// Asks whether a replica that responds late is busy. Answered without I/O. Since protocol 1.2.
+  /// Asks whether a replica that responds late is busy. Answered without I/O.
   record GetDiskActivity(long pid) implements DatanodeRequest<DiskActivity> {}
 
   /// The recent work of the disk that holds a replica, for all clients and for repair.
@@ -340,7 +340,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// @param other the address of another datanode that the receiver should probe, or null
   record Ping(@Nullable String other) implements DatanodeRequest<Ack> {}
 
-  /// Returns its payload, to test the network with large packets. Since protocol 1.2.
+  /// Returns its payload, to test the network with large packets.
   record Echo(MemorySegment payload) implements DatanodeRequest<DataReply> {}
 
   /// Verifies every checksum of one replica, and replies when finished.

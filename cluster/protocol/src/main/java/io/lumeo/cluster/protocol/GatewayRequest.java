@@ -23,13 +23,13 @@ public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<
   /// watches them for one heartbeat. Fails with `REFUSED` if they write in that time, and with
   /// `BUSY` if they have not flushed their last write, or one of them is an NBD writer.
   ///
-  /// @param displaceWriters false since protocol 1.3, which ignores it
+  /// @param displaceWriters unused; a gateway of protocol 1.3 still requires the field
   record HandOverLease(VolumeLease lease, boolean displaceWriters) implements GatewayRequest<Ack> {}
 
   /// Releases a lease if no connected client has written, and all can continue on a standby.
-  /// Otherwise fails with `BUSY`. Since protocol 1.2.
+  /// Otherwise fails with `BUSY`.
   record YieldLease(VolumeLease lease) implements GatewayRequest<Ack> {}
 
-  /// Like [DatanodeRequest.Echo]. Since protocol 1.2.
+  /// Like [DatanodeRequest.Echo].
   record Echo(MemorySegment payload) implements GatewayRequest<DatanodeRequest.DataReply> {}
 }

@@ -100,11 +100,10 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
 
   /// A lease and the attributes of its volume.
   ///
-  /// @param branch changes with every rollback; null from a master of protocol 1.1
+  /// @param branch changes with every rollback
   /// @param holderAddress null if the lease is the receiver's, otherwise the address of its gateway
   /// @param ioLimits null if there are none
-  /// @param remoteAttachments the holders in its tags, for a gateway of protocol 1.2
-  /// @param holders null from a master before protocol 1.3
+  /// @param remoteAttachments unused; a master of protocol 1.3 still sends the field
   record VolumeAttachment(
       VolumeLease lease,
       String name,
@@ -116,14 +115,6 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
       @Nullable IoLimits ioLimits,
       List<String> remoteAttachments,
       @Nullable VolumeHolders holders) {}
-
-  /// Changes [VolumeAttachment#remoteAttachments]. Additions need the current lease; a standby
-  /// passes that of the holder. Only gateways of protocol 1.2 send it.
-  ///
-  /// @param id a unique idempotency key
-  record UpdateRemoteAttachments(
-      String id, VolumeLease lease, List<String> added, List<String> removed)
-      implements MasterRequest<Ack> {}
 
   /// Releases a lease. Extents that are still open are recovered.
   record ReleaseLease(VolumeLease lease) implements MasterRequest<Ack> {}

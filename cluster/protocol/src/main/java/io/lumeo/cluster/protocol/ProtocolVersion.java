@@ -6,11 +6,14 @@ import java.util.Optional;
 /// The version of the wire protocol and of the masters' log. Adjacent minor versions interoperate;
 /// `docs/design/cluster-versions.md` defines what may change between them.
 public record ProtocolVersion(int major, int minor) implements Comparable<ProtocolVersion> {
-  /// The oldest version whose messages and log entries this build can read.
+  /// The oldest version whose log entries and snapshots this build can read.
   public static final ProtocolVersion FIRST = new ProtocolVersion(1, 1);
 
   /// The version of this build.
   public static final ProtocolVersion CURRENT = new ProtocolVersion(1, 4);
+
+  /// The oldest version that a running peer may have.
+  public static final ProtocolVersion PREVIOUS = new ProtocolVersion(1, 3);
 
   private static final Comparator<ProtocolVersion> ORDER =
       Comparator.comparingInt(ProtocolVersion::major).thenComparingInt(ProtocolVersion::minor);

@@ -236,11 +236,14 @@ public final class RollingUpgrade {
     return unless(unhealthy == 0, "%d extents have a missing or damaged replica", unhealthy);
   }
 
-  private static Optional<String> versionBlocker(String node, SoftwareVersion software) {
+  static Optional<String> versionBlocker(String node, SoftwareVersion software) {
     var target = SoftwareVersion.CURRENT.protocol();
     return target.isBefore(software.protocol())
         ? Optional.of("%s runs %s, and downgrades are not supported".formatted(node, software))
-        : software.protocol().conflictWith(target);
+        : software
+            .protocol()
+            .conflictWith(target)
+            .map(reason -> "%s runs %s: %s".formatted(node, software, reason));
   }
 
   private static Optional<String> soleReplicaBlocker(NodeView node) {

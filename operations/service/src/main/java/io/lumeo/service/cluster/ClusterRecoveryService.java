@@ -274,11 +274,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// Returns the time from which the age of backups is measured, so that a clock that is ahead,
   /// here or on the whole cluster, deletes none early.
   private Instant expiryTime(Instant local) throws StorageException {
-    try {
-      var earliest = cluster.administration().time().earliest();
-      return earliest.isBefore(local) ? earliest : local;
-    } catch (StorageException.InvalidArgument _) {
-      return local; // the leader still runs 0.1.0
-    }
+    var earliest = cluster.administration().time().earliest();
+    return earliest.isBefore(local) ? earliest : local;
   }
 }

@@ -83,7 +83,7 @@ final class RequestCostBenchmark {
         new MasterSettings(
             "cluster",
             ClusterTimeouts.STANDARD,
-            _ -> ProtocolVersion.CURRENT,
+            () -> ProtocolVersion.CURRENT,
             ClusterMetadataCommandCodec::requiredVersion,
             Long.MAX_VALUE);
     master = new Master(loop, network.from("master", CLIENT, loop), log, machine, settings);

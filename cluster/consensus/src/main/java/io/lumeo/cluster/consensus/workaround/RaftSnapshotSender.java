@@ -24,7 +24,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 /// the heap for 24 s, even after its reply. It also registers a chunk only after sending it, and
 /// starts the whole transfer again if the reply is faster.
 public final class RaftSnapshotSender {
-  /// Bounds the memory. At least two: a follower of 0.2.0 replies only when the next chunk arrives.
+  /// Bounds the memory.
   static final int CHUNKS_IN_FLIGHT = 8;
 
   private final Function<RaftPeer, ManagedChannel> connector;

@@ -21,18 +21,17 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class RaftSnapshotSenderTest {
   private static final int CHUNKS = 20;
   private final AtomicInteger chunksRead = new AtomicInteger();
   private final List<InstallSnapshotReplyProto> replies = new ArrayList<>();
 
-  /// A follower of 0.2.0 is one reply behind.
   @ParameterizedTest
-  @CsvSource({"SUCCESS,0", "SUCCESS,1", "ALREADY_INSTALLED,0"})
-  void succeedsOnceEveryChunkIsAccepted(InstallSnapshotResult result, int lag) throws Exception {
-    send(result, lag, TestTimeouts.HANG);
+  @EnumSource(names = {"SUCCESS", "ALREADY_INSTALLED"})
+  void succeedsOnceEveryChunkIsAccepted(InstallSnapshotResult result) throws Exception {
+    send(result, 0, TestTimeouts.HANG);
     assertThat(replies).hasSize(CHUNKS);
   }
 

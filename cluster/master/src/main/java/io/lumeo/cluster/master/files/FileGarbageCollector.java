@@ -132,8 +132,7 @@ final class FileGarbageCollector {
     }
   }
 
-  /// The limit of protocol 1.1 is lifted long before it matters. That is refused, and so tried
-  /// again, until all masters are upgraded.
+  /// The limit of protocol 1.1 is lifted long before it matters.
   private CompletableFuture<Ack> checkLimits() {
     return term.bindToTerm(queries.run(FileNamespace::isNearlyFull))
         .thenCompose(isFull -> {

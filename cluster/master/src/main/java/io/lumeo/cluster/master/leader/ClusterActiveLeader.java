@@ -2,7 +2,6 @@ package io.lumeo.cluster.master.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.files.FileRequestHandler;
 import io.lumeo.cluster.master.lease.ExtentOpenBarrier;
@@ -33,14 +32,12 @@ import io.lumeo.cluster.master.replica.ResyncCoordinator;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
 import io.lumeo.cluster.master.restore.OrphanExtentTracker;
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
@@ -183,22 +180,7 @@ final class ClusterActiveLeader {
               .require(relocate.lease())
               .thenCompose(_ -> outOfSpaceHandler.relocate(relocate));
       case MasterRequest.CloseExtents close -> extentOpener.close(close);
-      case MasterRequest.UpdateRemoteAttachments update -> updateAttachments(update);
     };
-  }
-
-  private CompletableFuture<? extends Record> updateAttachments(
-      MasterRequest.UpdateRemoteAttachments update) {
-    var change =
-        new ClusterVolumeChange.Update(
-            update.lease().volume(),
-            null,
-            update.added().stream().map(LegacyHolderTags.ATTACHED_BY::concat).toList(),
-            update.removed().stream().map(LegacyHolderTags.ATTACHED_BY::concat).toList(),
-            null,
-            null);
-    return (update.added().isEmpty() ? ClusterFutures.done() : leaseManager.require(update.lease()))
-        .thenCompose(_ -> adminHandler.handle(new ClusterAdminRequest.Submit(update.id(), change)));
   }
 
   private CompletableFuture<MasterRequest.HeartbeatReply> heartbeat(

@@ -54,7 +54,7 @@ public final class SafeModeLeaderRole implements LeaderRole {
     this.settings = settings;
     activator = new ProtocolActivator(term);
     if (term.state().lastCommandIndex() == 0) {
-      activator.activateIfSupported(); // after any other command, the cluster is no longer new
+      activator.activateIfNeeded(); // after any other command, the cluster is no longer new
     }
     markers = new RollbackMarkerStore(term.state());
     duplicateDetector = new DuplicateDatanodeDetector(term);
@@ -79,7 +79,7 @@ public final class SafeModeLeaderRole implements LeaderRole {
   @Override
   public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     if (isServing()) {
-      activator.activateIfSupported();
+      activator.activateIfNeeded();
     }
     CompletableFuture<?> ready =
         request instanceof MasterRequest.Heartbeat beat

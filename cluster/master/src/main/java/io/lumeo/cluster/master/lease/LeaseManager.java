@@ -3,7 +3,6 @@ package io.lumeo.cluster.master.lease;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.cluster.master.membership.GatewayRegistry;
 import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
@@ -396,7 +395,7 @@ public final class LeaseManager {
         state.branch(volume.uuid()),
         holderAddress,
         limits.isLimited() && !volume.snapshot() ? limits : null,
-        LegacyHolderTags.values(LegacyHolderTags.ATTACHED_BY, volume.tags()),
+        List.of(),
         state.holders(volume.uuid()));
   }
 

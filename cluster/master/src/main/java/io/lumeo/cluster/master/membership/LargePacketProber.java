@@ -88,7 +88,7 @@ public final class LargePacketProber {
     return targets;
   }
 
-  /// The rejection by a node of protocol 1.1 is an answer too. A broken connection proves nothing.
+  /// A rejection is an answer too. A broken connection proves nothing.
   private void probe(String node, Target target) {
     var timeout = term.timings().suspect();
     long sentNanos = term.nanos();

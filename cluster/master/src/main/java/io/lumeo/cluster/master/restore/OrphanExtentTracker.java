@@ -99,16 +99,10 @@ public final class OrphanExtentTracker {
                 : ClusterFutures.done());
   }
 
-  /// This is refused while a master runs protocol 1.1. The doctor then reports the volume.
   private CompletableFuture<Ack> setDefaultMinimum(String uuid) {
     var change = new ClusterVolumeChange.SetReplicas(uuid, ReplicaCounts.DEFAULT);
-    return ClusterFutures.recover(
-        term.commit(
-            new ClusterMetadataCommand.ChangeVolumes("adopt-" + uuid, change, term.loop().now())),
-        failure ->
-            failure.code() == Code.REFUSED
-                ? ClusterFutures.done()
-                : CompletableFuture.failedFuture(failure));
+    return term.commit(
+        new ClusterMetadataCommand.ChangeVolumes("adopt-" + uuid, change, term.loop().now()));
   }
 
   CompletableFuture<Ack> discard(String id) {

@@ -354,7 +354,6 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
     pendingReplies.clear();
   }
 
-  /// A leader of protocol 1.1 compares this exact message to confirm its leadership.
   private static ClusterException redirectError(String follower, String leaderAddress) {
     return new ClusterException(
         Code.NOT_LEADER,

@@ -50,8 +50,8 @@ public final class ClusterClock {
       return new Reading(Instant.ofEpochSecond(fields[0]), Instant.ofEpochSecond(fields[1]));
     }
 
-    /// Fixed width: a property may not grow while the memory for files is full. Only 0.2.0 uses the
-    /// third field.
+    /// Fixed width: a property may not grow while the memory for files is full. The third field is
+    /// unused.
     String format() {
       return "%016x %016x %016x".formatted(wall.getEpochSecond(), counted.getEpochSecond(), 0);
     }

@@ -8,7 +8,6 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
@@ -38,11 +37,6 @@ public final class LeaderTermContext extends TermContext {
 
   public ReplicatedLog log() {
     return log;
-  }
-
-  /// Returns the newest protocol version that every master supports.
-  ProtocolVersion minMasterVersion() {
-    return proposalBatcher.minMasterVersion();
   }
 
   /// Proposes a command. Fails if it is rejected, or with `NOT_LEADER`, in which case it may still

@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 /// after a read arrived, no other leader had been elected by then. Timeouts only determine which
 /// followers to probe, and when to fall back to a log entry, which gives the same guarantee.
 final class LeadershipVerifier {
-  /// A follower of protocol 1.1 rejects it, which counts as no answer.
   private static final ClusterAdminRequest.GetLeader PROBE = new ClusterAdminRequest.GetLeader();
 
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);

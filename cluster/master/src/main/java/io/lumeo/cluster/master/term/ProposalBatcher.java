@@ -8,7 +8,6 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
@@ -25,8 +24,6 @@ final class ProposalBatcher {
 
   /// Leaves headroom for the entry's own overhead.
   private static final int MAX_BYTES = ReplicatedLog.MAX_COMMAND_BYTES - 2048;
-
-  private static final ProtocolVersion BEFORE_ACTIVATION = new ProtocolVersion(1, 2);
 
   private record Proposal(
       ClusterMetadataCommand command,
@@ -46,7 +43,7 @@ final class ProposalBatcher {
   }
 
   CompletableFuture<ClusterMetadataCommandResult.Applied> add(ClusterMetadataCommand command) {
-    var oldest = minMasterVersion();
+    var oldest = settings.minMasterVersion().get();
     if (oldest.isBefore(settings.requiredVersion().apply(command))) {
       return ClusterException.failure(
           Code.REFUSED,
@@ -68,16 +65,6 @@ final class ProposalBatcher {
     var proposal = new Proposal(command, bytes, new CompletableFuture<>());
     queue.add(proposal);
     return proposal.result();
-  }
-
-  /// A master that has not answered may run the previous release, unless the cluster has already
-  /// left that release or is being created by this one.
-  ProtocolVersion minMasterVersion() {
-    var state = term.state();
-    boolean isUpgraded = state.files().isProtocolActivated() || state.lastCommandIndex() == 0;
-    return settings
-        .minMasterVersion()
-        .apply(isUpgraded ? ClusterMetadataCommand.ActivateProtocol.VERSION : BEFORE_ACTIVATION);
   }
 
   private void send() {

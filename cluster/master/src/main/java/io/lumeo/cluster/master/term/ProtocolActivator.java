@@ -4,7 +4,8 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommand.ActivateProtocol;
 import io.lumeo.cluster.protocol.Ack;
 import java.util.concurrent.CompletableFuture;
 
-/// Proposes [ActivateProtocol] as soon as every master supports it. Confined to the event loop.
+/// Proposes [ActivateProtocol] in a new cluster, and in one whose data is older than protocol 1.3.
+/// Confined to the event loop.
 public final class ProtocolActivator {
   private final LeaderTermContext term;
   private CompletableFuture<Ack> proposal = ClusterFutures.done();
@@ -13,17 +14,15 @@ public final class ProtocolActivator {
     this.term = term;
   }
 
-  /// Checks the masters' versions now, and periodically until the term ends.
+  /// Checks now, and periodically until the term ends.
   public void start() {
-    activateIfSupported();
-    term.schedulePeriodic(term.timings().heartbeat(), this::activateIfSupported);
+    activateIfNeeded();
+    term.schedulePeriodic(term.timings().heartbeat(), this::activateIfNeeded);
   }
 
   /// Proposes the activation if it is due. It precedes all commands that are proposed afterwards.
-  public void activateIfSupported() {
-    if (!term.state().files().isProtocolActivated()
-        && proposal.isDone()
-        && !term.minMasterVersion().isBefore(ActivateProtocol.VERSION)) {
+  public void activateIfNeeded() {
+    if (!term.state().files().isProtocolActivated() && proposal.isDone()) {
       proposal = term.commit(new ActivateProtocol());
       term.runInBackground(proposal);
     }

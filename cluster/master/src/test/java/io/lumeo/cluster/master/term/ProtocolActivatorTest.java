@@ -15,19 +15,13 @@ class ProtocolActivatorTest {
   private final MasterFixture master = new MasterFixture();
 
   @Test
-  void waitsForEveryMasterAndIsNeverUndone() {
-    master.minMasterVersion = assumed -> assumed;
+  void nothingIsCommittedWhileAMasterIsTooOld() {
+    master.minMasterVersion = new ProtocolVersion(1, 2);
     new ProtocolActivator(master.term).start();
     assertThat(isActivatedSoon()).isFalse();
     assertThat(master.failure(master.term.commit(NEW_COMMAND))).isEqualTo(Code.REFUSED);
 
-    master.minMasterVersion = _ -> new ProtocolVersion(1, 2);
-    assertThat(isActivatedSoon()).isFalse();
-
-    master.minMasterVersion = _ -> ProtocolVersion.CURRENT;
-    assertThat(isActivatedSoon()).isTrue();
-
-    master.minMasterVersion = assumed -> assumed;
+    master.minMasterVersion = ProtocolVersion.PREVIOUS;
     assertThat(isActivatedSoon()).isTrue();
     master.await(master.term.commit(NEW_COMMAND));
   }

@@ -40,7 +40,7 @@ public final class ClusterVolumeRow {
   /// The command index of the last rollback, or 0.
   public long branch;
 
-  /// Excludes those in [LegacyHolderTags], which gateways of protocol 1.2 still read and write.
+  /// Excludes those in [LegacyHolderTags], so that old log entries replay identically.
   public VolumeHolders storedHolders = VolumeHolders.NONE;
 
   public ClusterVolumeRow(VolumeMetadata volume, VolumeLineage lineage) {

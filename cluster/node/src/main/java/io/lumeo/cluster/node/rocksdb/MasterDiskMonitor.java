@@ -134,7 +134,7 @@ public final class MasterDiskMonitor {
           }
         },
         failure -> {
-          // Raft reports a silent member, and a master of protocol 1.2 refuses the request.
+          // Raft reports a silent member.
           LOG.log(Level.DEBUG, "cannot poll master {0}: {1}", other.node(), failure.getMessage());
           applicants.remove(other);
         });

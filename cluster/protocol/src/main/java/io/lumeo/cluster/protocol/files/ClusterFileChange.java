@@ -92,8 +92,7 @@ public sealed interface ClusterFileChange {
 
   record SetRule(DirectoryStorageRule rule) implements ClusterFileChange {}
 
-  /// Like [SetRule], for a change of the replica counts. Requires protocol 1.2, so an older leader
-  /// rejects it instead of ignoring the minimum.
+  /// Like [SetRule], for a change of the replica counts.
   ///
   /// @param existingFiles whether the rule's replica count also applies to the data of its existing
   ///   files
@@ -117,8 +116,7 @@ public sealed interface ClusterFileChange {
 
   // Object Lock, tags and lifecycle rules
 
-  /// A change that requires protocol 1.2. Older masters cannot enforce Object Lock or lifecycle
-  /// rules, which take effect only through these changes.
+  /// A change for Object Lock, lifecycle rules or tags.
   sealed interface S3Change extends ClusterFileChange {}
 
   /// Enables Object Lock until the bucket is deleted, and sets the default retention. Fails with

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.protocol.status;
 
-import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.json.OmitIfNull;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param debtBytes the space that a thick volume could not reserve during copy-on-write
 /// @param gateway the lease holder, or null
 /// @param fewestReplicas the lowest number of current replicas up among its extents
-/// @param holders null if it never had one, or from a master before protocol 1.3
+/// @param holders null if it never had one
 /// @param tier null if none of its data is known to be in a performance tier; since protocol 1.4
 public record VolumeInfo(
     String uuid,
@@ -74,7 +73,7 @@ public record VolumeInfo(
 
   /// Its holders, never null.
   public VolumeHolders holdersOrNone() {
-    return holders == null ? new VolumeHolders(0, LegacyHolderTags.in(tags)) : holders;
+    return holders == null ? VolumeHolders.NONE : holders;
   }
 
   /// Whether these tags mark an incomplete copy from another system. Gateways do not serve such a
