@@ -168,7 +168,7 @@ public final class ChangeService {
           factory == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
       var change =
           factory == null ? Objects.requireNonNull(request.change) : factory.of(seen.get());
-      var derived = AuditVerbMapper.intent(request.author, system.name(), change, seen);
+      var derived = AuditIntent.of(request.author, system.name(), change, seen);
       var intent = request.verb == null ? derived : derived.withVerb(request.verb);
       var verdict = admissionCheck.check(system, change);
       if (verdict instanceof AdmissionCheck.Rejected(var reason) && !isDry) {
@@ -355,7 +355,7 @@ public final class ChangeService {
         author,
         "plan.finish",
         unfinished.plan(),
-        () -> system.resume(unfinished, progress));
+        () -> system.recovery().resume(unfinished, progress));
   }
 
   /// Undoes an interrupted plan. Not for a dry run.
@@ -368,7 +368,11 @@ public final class ChangeService {
       ProgressMonitor progress)
       throws StorageException {
     return recover(
-        system, author, "plan.undo", unfinished.plan(), () -> system.undo(unfinished, progress));
+        system,
+        author,
+        "plan.undo",
+        unfinished.plan(),
+        () -> system.recovery().undo(unfinished, progress));
   }
 
   private PlanOutcome recover(
@@ -377,7 +381,7 @@ public final class ChangeService {
     if (isDry) {
       throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
     }
-    var intent = AuditVerbMapper.intent(author, system.name(), plan.change(), Optional.empty());
+    var intent = AuditIntent.of(author, system.name(), plan.change(), Optional.empty());
     return applyOrThrow(system, author, intent.withVerb(verb), plan, Optional.empty(), work);
   }
 

@@ -50,8 +50,10 @@ public final class InterruptedPlanRecovery {
 
   /// Recovers using a fresh inventory, if one is given.
   public RecoveryResult recover(@Nullable Inventory seen) throws IOException {
-    return recoverAll(
-        () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
+    return recoverAll(() ->
+        seen == null
+            ? host.system().recovery().unfinishedPlans()
+            : host.system().recovery().unfinishedPlans(seen));
   }
 
   /// Recovers plans on a host that another installation manages. Inspection clones are skipped,
@@ -61,7 +63,7 @@ public final class InterruptedPlanRecovery {
   }
 
   private List<UnfinishedPlan> unfinishedButInspections() throws StorageException {
-    var all = host.system().unfinishedPlans();
+    var all = host.system().recovery().unfinishedPlans();
     if (all.isEmpty()) {
       return all;
     }
@@ -127,7 +129,11 @@ public final class InterruptedPlanRecovery {
     var execution =
         state
             .changes()
-            .execute(system, plan, false, () -> system.resume(interrupted, ProgressMonitor.none()));
+            .execute(
+                system,
+                plan,
+                false,
+                () -> system.recovery().resume(interrupted, ProgressMonitor.none()));
     var message = execution.result().message();
     var isDone = execution.thrown() == null;
     state.changes().notifyListeners(plan, !isDone);

@@ -17,7 +17,15 @@ import java.util.Optional;
 public record PlanRecoveryService(LocalServiceContext context) {
   /// Lists the interrupted plans, without opening the state database.
   public List<PlanView> list(String system) throws IOException {
-    return context.locator().locate(system).configured().setup().system().unfinishedPlans().stream()
+    return context
+        .locator()
+        .locate(system)
+        .configured()
+        .setup()
+        .system()
+        .recovery()
+        .unfinishedPlans()
+        .stream()
         .map(PlanView::of)
         .toList();
   }
@@ -56,7 +64,7 @@ public record PlanRecoveryService(LocalServiceContext context) {
   }
 
   private static UnfinishedPlan find(StorageSystem system, String id) throws StorageException {
-    return system.unfinishedPlans().stream()
+    return system.recovery().unfinishedPlans().stream()
         .filter(unfinished -> unfinished.plan().id().equals(id))
         .findFirst()
         .orElseThrow(() ->

@@ -51,14 +51,14 @@ public final class RemoteDriverService {
   ///
   /// @throws IOException if the system is not the served pool
   public DriverDetails details(String name, String uuid) throws IOException {
-    return new DriverDetails(system(name).details(uuid));
+    return new DriverDetails(system(name).monitoring().details(uuid));
   }
 
   /// The unmodified extents of a snapshot.
   ///
   /// @throws IOException if the system is not the served pool
   public UnmodifiedExtents unmodified(String name, String uuid) throws IOException {
-    return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
+    return new UnmodifiedExtents(system(name).data().unmodifiedExtents(uuid));
   }
 
   /// The first mappings in a range of a volume.
@@ -68,7 +68,7 @@ public final class RemoteDriverService {
       throws IOException {
     var page = new VolumeRange(range.offset(), Math.min(range.lengthBytes(), MAPPING_PAGE_BYTES));
     var mappings = new ArrayList<MappedRange>();
-    system(name).mappings(uuid, page, mappings::add);
+    system(name).scrub().mappings(uuid, page, mappings::add);
     return new RemoteDriverMessages.MappingPage(mappings, page.equals(range) ? null : page.end());
   }
 
@@ -80,6 +80,7 @@ public final class RemoteDriverService {
     return new RemoteDriverMessages.ChecksumList(
         scrubMeter(name)
             .meter(system(name))
+            .scrub()
             .checksums(uuid, request.ranges(), request.unitBytes()));
   }
 
@@ -88,14 +89,14 @@ public final class RemoteDriverService {
   /// @throws IOException if the system is not the served pool
   public RemoteDriverMessages.DataRepairResult repair(String name, String uuid, DataRepair repair)
       throws IOException {
-    return new RemoteDriverMessages.DataRepairResult(system(name).repair(uuid, repair));
+    return new RemoteDriverMessages.DataRepairResult(system(name).scrub().repair(uuid, repair));
   }
 
   /// The interrupted plans.
   ///
   /// @throws IOException if the system is not the served pool
   public UnfinishedPlans unfinished(String name) throws IOException {
-    return new UnfinishedPlans(system(name).unfinishedPlans());
+    return new UnfinishedPlans(system(name).recovery().unfinishedPlans());
   }
 
   /// Returns one page of a system's inventory. A page has all pools, and the next volumes by name.
@@ -164,7 +165,9 @@ public final class RemoteDriverService {
     var system = system(name);
 
     var unfinished =
-        system.unfinishedPlans().stream().filter(one -> one.plan().id().equals(id)).findFirst();
+        system.recovery().unfinishedPlans().stream()
+            .filter(one -> one.plan().id().equals(id))
+            .findFirst();
     if (unfinished.isEmpty()) {
       return PlanOutcome.alreadyFinished(id);
     }

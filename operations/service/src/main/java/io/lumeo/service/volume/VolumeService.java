@@ -190,7 +190,8 @@ public record VolumeService(ServiceContext context) {
 
   /// Explains the space that a volume uses.
   public SpaceUsageExplanation explain(VolumeLookup ref) throws IOException {
-    return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
+    return context.read(
+        ref.system(), (system, names) -> system.space().explain(ref.resolve(names).uuid()));
   }
 
   private interface ChangeSetBuilder {
