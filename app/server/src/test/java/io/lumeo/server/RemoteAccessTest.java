@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.testing.ExternalTool;
@@ -255,16 +255,7 @@ class RemoteAccessTest {
   }
 
   private void attach(String host, boolean writable, SSLContext tls) throws IOException {
-    var holder =
-        new VolumeHolder(
-            host,
-            VolumeHolder.Kind.ATTACHMENT,
-            writable ? VolumeHolder.Access.WRITER : VolumeHolder.Access.READER,
-            "",
-            host,
-            host,
-            "",
-            null);
+    var holder = new RequestedHolder(host, writable, host, host, null);
     var request = new NbdControlRequest(NbdControlRequest.Operation.ATTACH, "renamed", holder);
     var _ = NbdClient.control(servers.getFirst(), request, tls, null);
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.testing.ExternalTool;
@@ -90,7 +91,8 @@ class FullDiskIT {
   @Test
   void aWriterIsStoredOnAFullDiskOrRefused() throws IOException {
     var ballast = directory.resolve("ballast");
-    var holders = VolumeHolders.NONE.attach("v", VolumeHolder.node("1".repeat(5000), "one"));
+    var holders =
+        VolumeHolders.NONE.attach("v", new VolumeHolder.KubernetesNode("1".repeat(5000), "one"));
     try (var volumes = ThinVolumeManager.create(files, format(64 * 4096))) {
       var id = volumes.createVolume("v", 32 * MIB, Set.of(), null, null).id();
       volumes.createSnapshot("s", "v", Set.of());
@@ -104,8 +106,8 @@ class FullDiskIT {
       assertThatThrownBy(() -> volumes.holders().replace(other, VolumeHolders.NONE, holders, false))
           .isInstanceOf(StorageException.OutOfSpace.class);
       var reader =
-          new VolumeHolder(
-              "r", VolumeHolder.Kind.ATTACHMENT, VolumeHolder.Access.READER, "", "", "", "", null);
+          new VolumeHolder.RemoteAttachment(
+              "r", VolumeHolder.Access.READER, "", "", "", null, "", HolderRequest.NONE);
       assertThat(
               volumes
                   .holders()

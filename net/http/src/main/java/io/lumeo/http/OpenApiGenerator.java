@@ -159,9 +159,9 @@ public final class OpenApiGenerator {
 
   /// The simple name, unless another class has taken it.
   private String name(Class<?> type) {
-    return names.containsValue(type.getSimpleName())
+    return names.containsValue(JsonRecordMapper.schemaName(type))
         ? type.getName().replace("io.lumeo.", "").replace('$', '.')
-        : type.getSimpleName();
+        : JsonRecordMapper.schemaName(type);
   }
 
   private Map<String, Object> oneOf(Class<?> sealed) {
@@ -227,7 +227,8 @@ public final class OpenApiGenerator {
           Map.of("type", "object", "additionalProperties", value(map.getActualTypeArguments()[1]));
       case Class<?> enumeration when enumeration.isEnum() ->
           Map.of("type", "string", "enum", enumValues(enumeration));
-      case Class<?> item when item.isRecord() || item.isSealed() -> schema(item);
+      case Class<?> item when item.isRecord() || item.isSealed() ->
+          schema(JsonRecordMapper.serializedType(item));
       case Class<?> simple -> simple(simple);
       default -> throw new IllegalArgumentException("no OpenAPI schema for " + type);
     };

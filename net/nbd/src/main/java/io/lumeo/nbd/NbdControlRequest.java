@@ -1,16 +1,20 @@
 package io.lumeo.nbd;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.HolderRequest;
+import io.lumeo.block.holder.SerializedHolder;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolder.Access;
 import org.jspecify.annotations.Nullable;
 
 /// A request of a Lumeo client that is not I/O. It is sent as the option [#OPTION], because a
 /// remote machine has no other channel to the server.
 ///
 /// @param export the UUID of a volume; its name also works for the operations that open it
-/// @param holder the attachment; may be null for [Operation#IDENTIFY]. The server sets its client
-///   and gateway
-public record NbdControlRequest(Operation operation, String export, @Nullable VolumeHolder holder) {
+/// @param holder the attachment; may be null for [Operation#IDENTIFY]
+public record NbdControlRequest(
+    Operation operation, String export, @Nullable RequestedHolder holder) {
   /// The number of the option and of its reply: `LUM` and 1. Other servers answer that it is
   /// unsupported.
   public static final int OPTION = 0x4c55_4d01;
@@ -40,6 +44,38 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
     DECLINE
   }
 
+  /// An attachment as its client describes it. The server adds the rest of its [VolumeHolder].
+  ///
+  /// @param lifetime null unless the client runs on the server's host
+  public record RequestedHolder(
+      String id, boolean writable, String host, String machine, @Nullable HolderLifetime lifetime) {
+    public Access access() {
+      return writable ? Access.WRITER : Access.READER;
+    }
+
+    private String encode() {
+      return new SerializedHolder(
+              id,
+              SerializedHolder.Kind.ATTACHMENT,
+              access(),
+              "",
+              host,
+              machine,
+              "",
+              "",
+              lifetime,
+              null,
+              HolderRequest.NONE)
+          .encode();
+    }
+
+    private static RequestedHolder decode(String text) {
+      var it = SerializedHolder.decode(text);
+      return new RequestedHolder(
+          it.id(), it.resolve().mayWrite(), it.host(), it.machine(), it.lifetime());
+    }
+  }
+
   /// The volume of a successful request.
   ///
   /// @param sizeBytes 0 unless the operation identifies or attaches the volume
@@ -47,8 +83,8 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
   ///   [Operation#FROZEN], keep it frozen. For [Operation#IDENTIFY] it may be a few seconds old
   public record ControlReply(String uuid, long sizeBytes, boolean wantsFreeze) {}
 
-  /// Encodes the request as three lines: the operation, the [holder][VolumeHolder#encode] and the
-  /// export.
+  /// Encodes the request as three lines: the operation, the [holder][SerializedHolder#encode] and
+  /// the export.
   public String encode() {
     return operation + "\n" + (holder == null ? "" : holder.encode()) + "\n" + export;
   }
@@ -62,7 +98,7 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
       return new NbdControlRequest(
           Operation.valueOf(lines[0]),
           lines[2],
-          lines[1].isEmpty() ? null : VolumeHolder.decode(lines[1]));
+          lines[1].isEmpty() ? null : RequestedHolder.decode(lines[1]));
     } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
       throw new StorageException.Unsupported("the request is malformed, or needs a newer server");
     }

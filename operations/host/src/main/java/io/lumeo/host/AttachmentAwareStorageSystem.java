@@ -150,7 +150,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
     for (var volume : inventory.volumes()) {
       var address = volume.attributes().address();
       if ((volume.open()
-              || HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.ATTACHMENT)
+              || HolderRequestSender.toWriter(system, volume, VolumeHolder.HostAttachment.class)
                   .isPresent())
           && !volume.readOnly()
           && (address == null ? volume.path() == null : !address.startsWith("/"))) {

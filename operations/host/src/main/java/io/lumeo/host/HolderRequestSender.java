@@ -28,9 +28,9 @@ public record HolderRequestSender(
   /// Returns a sender of requests to a volume's writer. Empty unless the volume has a writer of
   /// this kind that takes requests.
   public static Optional<HolderRequestSender> toWriter(
-      StorageSystem system, Volume volume, VolumeHolder.Kind kind) {
+      StorageSystem system, Volume volume, Class<? extends VolumeHolder> kind) {
     return volume.holders().stream()
-        .filter(it -> it.kind() == kind && it.access() == VolumeHolder.Access.WRITER)
+        .filter(it -> kind.isInstance(it) && it.access() == VolumeHolder.Access.WRITER)
         .filter(it -> !it.request().equals(HolderRequest.UNSUPPORTED))
         .findFirst()
         .map(it ->

@@ -35,7 +35,7 @@ final class RemoteFreeze implements AutoCloseable {
   /// Asks the hosts, and waits until all have answered or the time is up.
   void start(List<Volume> volumes) throws StorageException {
     volumes.forEach(volume ->
-        HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.ATTACHMENT)
+        HolderRequestSender.toWriter(system, volume, VolumeHolder.HostAttachment.class)
             .ifPresent(requests::add));
     if (!requests.isEmpty()) {
       // Replacing another command's request would make its snapshot crash-consistent.

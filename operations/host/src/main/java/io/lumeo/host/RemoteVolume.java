@@ -3,10 +3,10 @@ package io.lumeo.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.kernel.ServerCalls;
 import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.client.NbdRefusalException;
@@ -113,7 +113,7 @@ public record RemoteVolume(
 
   /// A query may be refused temporarily, as by a gateway whose cluster is starting.
   NbdControlRequest.ControlReply control(
-      NbdControlRequest.Operation operation, @Nullable VolumeHolder holder) throws IOException {
+      NbdControlRequest.Operation operation, @Nullable RequestedHolder holder) throws IOException {
     return call(
         (address, tls) ->
             NbdClient.control(address, new NbdControlRequest(operation, export, holder), tls, null),

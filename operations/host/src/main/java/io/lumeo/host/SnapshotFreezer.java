@@ -47,7 +47,8 @@ record SnapshotFreezer(
       var volume = inUse.get(snapshot.volume());
       var tags = new TreeSet<>(snapshot.tags());
       if (volume != null
-          && HolderRequestSender.toWriter(driver, volume, VolumeHolder.Kind.ATTACHMENT).isEmpty()
+          && HolderRequestSender.toWriter(driver, volume, VolumeHolder.HostAttachment.class)
+              .isEmpty()
           && !tags.contains(VolumeTags.QUIESCED)
           && attachments.find(snapshot.volume()::equals).isEmpty()) {
         tags.add(VolumeTags.CRASH_CONSISTENT);

@@ -15,6 +15,7 @@ import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.ServerCalls;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.LocalNbdExport;
 import io.lumeo.nbd.client.NbdClient;
@@ -158,21 +159,17 @@ public record VolumeSource(
                 owner));
   }
 
-  private VolumeHolder holder(@Nullable HolderLifetime lifetime) throws IOException {
-    var id = Objects.requireNonNull(claim);
-    return new VolumeHolder(
-        id,
-        VolumeHolder.Kind.ATTACHMENT,
-        readOnly ? VolumeHolder.Access.READER : VolumeHolder.Access.WRITER,
-        "",
+  private RequestedHolder holder(@Nullable HolderLifetime lifetime) throws IOException {
+    return new RequestedHolder(
+        Objects.requireNonNull(claim),
+        !readOnly,
         VolumeHolder.hostName(),
         RemoteVolume.machine(),
-        "",
         lifetime);
   }
 
   private NbdControlRequest.ControlReply control(
-      Operation operation, @Nullable VolumeHolder holder, @Nullable String owner)
+      Operation operation, @Nullable RequestedHolder holder, @Nullable String owner)
       throws IOException {
     if (remote != null) {
       return remote.control(operation, holder);

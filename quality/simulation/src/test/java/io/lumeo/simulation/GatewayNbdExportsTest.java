@@ -9,7 +9,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportName;
@@ -165,7 +166,14 @@ class GatewayNbdExportsTest {
   @Test
   void writeAfterAForcedDetachFailsBeforeItsGatewayHasHeardOfIt() throws Exception {
     var exports = new GatewayNbdExports(cluster.gateway("gateway-1"));
-    var peer = new NbdPeer("client", "host", NbdPeer.Trust.REMOTE, null, null, () -> {});
+    var peer =
+        new NbdPeer(
+            "client",
+            "host",
+            NbdPeer.Trust.REMOTE,
+            null,
+            new TcpEndpoints("192.0.2.1", 10809, 40000),
+            () -> {});
     var name = new NbdExportName(false, false, true, "data", "");
     var guest = new AtomicReference<BlockDevice>();
     try (var registry = new HolderRegistry(exports.holderStore(), Duration.ZERO)) {
@@ -412,16 +420,7 @@ class GatewayNbdExportsTest {
   private static void control(
       SocketAddress gateway, Operation operation, String id, String machine, boolean writable)
       throws IOException {
-    var holder =
-        new VolumeHolder(
-            id,
-            VolumeHolder.Kind.ATTACHMENT,
-            writable ? VolumeHolder.Access.WRITER : VolumeHolder.Access.READER,
-            "",
-            "host" + machine,
-            machine,
-            "",
-            null);
+    var holder = new RequestedHolder(id, writable, "host" + machine, machine, null);
     var _ =
         NbdClient.control(gateway, new NbdControlRequest(operation, "data", holder), null, null);
   }

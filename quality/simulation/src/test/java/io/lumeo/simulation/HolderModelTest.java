@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdExportProvider;
@@ -345,7 +347,7 @@ class HolderModelTest {
               host,
               isRemote() ? NbdPeer.Trust.REMOTE : NbdPeer.Trust.OWNER,
               isRemote() ? null : HolderLifetime.ofPath(lifetime),
-              null,
+              isRemote() ? new TcpEndpoints("192.0.2.1", 10809, 40000) : null,
               () -> {});
     }
 
@@ -357,15 +359,7 @@ class HolderModelTest {
               .registry
               .attach(
                   export,
-                  new VolumeHolder(
-                      host,
-                      VolumeHolder.Kind.ATTACHMENT,
-                      VolumeHolder.Access.WRITER,
-                      "",
-                      host,
-                      host,
-                      "",
-                      peer.lifetime()),
+                  new RequestedHolder(host, true, host, host, peer.lifetime()),
                   peer,
                   false);
         }

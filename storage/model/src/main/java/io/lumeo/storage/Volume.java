@@ -234,8 +234,7 @@ public record Volume(
 
   /// Whether one of its holders is a guest that connects over TLS.
   public boolean hasRemoteGuest() {
-    return holders().stream()
-        .anyMatch(it -> it.kind() == VolumeHolder.Kind.GUEST && it.lifetime() == null);
+    return holders().stream().anyMatch(VolumeHolder.RemoteGuest.class::isInstance);
   }
 
   /// The name that the system's own tools show.

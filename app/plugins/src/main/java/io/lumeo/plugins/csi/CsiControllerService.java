@@ -418,7 +418,9 @@ record CsiControllerService(CsiDriver driver) {
   }
 
   private static Optional<VolumeHolder> publication(Volume volume) {
-    return volume.holders().stream().filter(it -> it.kind() == VolumeHolder.Kind.NODE).findFirst();
+    return volume.holders().stream()
+        .filter(it -> it instanceof VolumeHolder.KubernetesNode)
+        .findFirst();
   }
 
   static Optional<String> publishedNode(Volume volume) {

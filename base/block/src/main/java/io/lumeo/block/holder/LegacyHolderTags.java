@@ -26,23 +26,20 @@ public final class LegacyHolderTags {
   private LegacyHolderTags() {}
 
   /// Parses what follows [#ATTACHED_BY].
-  public static Optional<VolumeHolder> parse(String value) {
+  static Optional<VolumeHolder> parse(String value) {
     return Optional.of(ATTACHMENT.matcher(value))
         .filter(Matcher::matches)
         .map(parts ->
-            new VolumeHolder(
+            new VolumeHolder.RemoteAttachment(
                 parts.group(1),
-                VolumeHolder.Kind.ATTACHMENT,
                 parts.group(3).equals("rw")
                     ? VolumeHolder.Access.WRITER
                     : VolumeHolder.Access.READER,
                 Objects.requireNonNullElse(parts.group(4), ""),
                 parts.group(5),
                 parts.group(2),
-                "",
-                "",
                 null,
-                null,
+                "",
                 HolderRequest.UNSUPPORTED));
   }
 
@@ -86,6 +83,6 @@ public final class LegacyHolderTags {
         : values(ATTACHED_TO, tags).stream()
             .filter(node -> !node.equals("none"))
             .findFirst()
-            .map(node -> VolumeHolder.node(value, node));
+            .map(node -> new VolumeHolder.KubernetesNode(value, node));
   }
 }

@@ -1,61 +1,26 @@
 package io.lumeo.block.holder;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.lumeo.problem.SerializationProxy;
 import java.io.IOException;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One user of a volume, whether or not it is connected now.
-///
-/// @param id unique among the holders of its volume
-/// @param client the name in its grant, or [#LOCAL]
-/// @param host the name of its host, or the network address of a remote guest
-/// @param machine for an attachment, an ID of its machine that survives a reboot; otherwise empty
-/// @param address the network address from which a remote attachment was made; otherwise empty
-/// @param gateway the node name of its gateway; empty in a pool
-/// @param lifetime null unless it runs on its server's host
-/// @param endpoints null unless it is a guest with a certificate
-public record VolumeHolder(
-    String id,
-    Kind kind,
-    Access access,
-    String client,
-    String host,
-    String machine,
-    String address,
-    String gateway,
-    @Nullable HolderLifetime lifetime,
-    @Nullable TcpEndpoints endpoints,
-    HolderRequest request) {
+/// One user of a volume, whether or not it is connected now. `docs/design/holders.md` compares the
+/// five kinds. All are stored and sent as a [SerializedHolder].
+public sealed interface VolumeHolder extends SerializationProxy.Source<SerializedHolder> {
   /// The client name of the server's own user, root and loopback.
-  public static final String LOCAL = "local";
+  String LOCAL = "local";
 
-  private static final int MAX_NAME_CHARS = 64;
-
-  /// The way in which a holder is recognized.
-  public enum Kind {
-    /// A device of a mount or plug-in. Its connections name its ID.
-    ATTACHMENT,
-    /// A client that reconnects, usually QEMU. It is known by its process, or by its certificate
-    /// and address.
-    GUEST,
-    /// A Kubernetes node. It reserves the volume for attachments through its gateway.
-    NODE
-  }
+  /// The length to which [#sanitize] cuts a name.
+  int MAX_NAME_CHARS = 64;
 
   /// The rights of a holder.
-  public enum Access {
+  enum Access {
     /// It may write.
     WRITER,
     /// It reads, and may succeed the writer, like the destination of a live migration.
@@ -66,181 +31,271 @@ public record VolumeHolder(
     BLOCKED
   }
 
-  /// A holder without an address, endpoints or a request.
-  public VolumeHolder(
+  /// The device of a mount or plug-in. Its connections name its ID.
+  sealed interface HostAttachment extends VolumeHolder {
+    /// An ID of its machine that survives a reboot.
+    String machine();
+  }
+
+  /// A client that reconnects, usually QEMU. Its connections name no ID.
+  sealed interface Guest extends VolumeHolder {
+    /// Returns this guest after it has moved to another gateway.
+    Guest withGateway(String gateway);
+  }
+
+  /// An attachment on its server's host, by the server's user or root.
+  ///
+  /// @param lifetime that of its record in `/run`
+  record LocalAttachment(
       String id,
-      Kind kind,
+      Access access,
+      String host,
+      String machine,
+      String gateway,
+      HolderLifetime lifetime,
+      HolderRequest request)
+      implements HostAttachment {
+    @Override
+    public String client() {
+      return LOCAL;
+    }
+
+    @Override
+    public LocalAttachment withAccess(Access access) {
+      return new LocalAttachment(id, access, host, machine, gateway, lifetime, request);
+    }
+
+    @Override
+    public LocalAttachment withRequest(HolderRequest request) {
+      return new LocalAttachment(id, access, host, machine, gateway, lifetime, request);
+    }
+  }
+
+  /// An attachment whose end its server cannot see, usually on another machine.
+  ///
+  /// @param address the network address from which it was made; null if it came through a local
+  ///   socket or a tunnel, or from a tag
+  record RemoteAttachment(
+      String id,
       Access access,
       String client,
       String host,
       String machine,
+      @Nullable String address,
       String gateway,
-      @Nullable HolderLifetime lifetime) {
-    this(id, kind, access, client, host, machine, "", gateway, lifetime, null, HolderRequest.NONE);
+      HolderRequest request)
+      implements HostAttachment {
+
+    @Override
+    public RemoteAttachment withAccess(Access access) {
+      return new RemoteAttachment(id, access, client, host, machine, address, gateway, request);
+    }
+
+    @Override
+    public RemoteAttachment withRequest(HolderRequest request) {
+      return new RemoteAttachment(id, access, client, host, machine, address, gateway, request);
+    }
   }
 
-  /// The reservation of a Kubernetes node.
-  public static VolumeHolder node(String id, String gateway) {
-    return new VolumeHolder(id, Kind.NODE, Access.WRITER, "node", gateway, "", gateway, null);
+  /// A guest on its server's host, which is known by its process or at least its boot.
+  record LocalGuest(
+      String id,
+      Access access,
+      String client,
+      String host,
+      String gateway,
+      HolderLifetime lifetime,
+      HolderRequest request)
+      implements Guest {
+
+    @Override
+    public LocalGuest withAccess(Access access) {
+      return new LocalGuest(id, access, client, host, gateway, lifetime, request);
+    }
+
+    @Override
+    public LocalGuest withRequest(HolderRequest request) {
+      return new LocalGuest(id, access, client, host, gateway, lifetime, request);
+    }
+
+    @Override
+    public LocalGuest withGateway(String gateway) {
+      return new LocalGuest(id, access, client, host, gateway, lifetime, request);
+    }
   }
+
+  /// A guest that is known by its certificate and its address.
+  ///
+  /// @param host its network address
+  record RemoteGuest(
+      String id,
+      Access access,
+      String client,
+      String host,
+      String gateway,
+      TcpEndpoints endpoints,
+      HolderRequest request)
+      implements Guest {
+    /// Returns this guest with a new connection.
+    public RemoteGuest withEndpoints(TcpEndpoints endpoints) {
+      return new RemoteGuest(id, access, client, host, gateway, endpoints, request);
+    }
+
+    @Override
+    public RemoteGuest withAccess(Access access) {
+      return new RemoteGuest(id, access, client, host, gateway, endpoints, request);
+    }
+
+    @Override
+    public RemoteGuest withRequest(HolderRequest request) {
+      return new RemoteGuest(id, access, client, host, gateway, endpoints, request);
+    }
+
+    @Override
+    public RemoteGuest withGateway(String gateway) {
+      return new RemoteGuest(id, access, client, host, gateway, endpoints, request);
+    }
+  }
+
+  /// A Kubernetes node, which reserves the volume for attachments through its gateway. It always
+  /// counts as a writer, and takes no requests.
+  record KubernetesNode(String id, String gateway) implements VolumeHolder {
+    @Override
+    public Access access() {
+      return Access.WRITER;
+    }
+
+    @Override
+    public String client() {
+      return "node";
+    }
+
+    @Override
+    public String host() {
+      return gateway;
+    }
+
+    @Override
+    public HolderRequest request() {
+      return HolderRequest.NONE;
+    }
+
+    @Override
+    public KubernetesNode withAccess(Access access) {
+      return this;
+    }
+
+    @Override
+    public KubernetesNode withRequest(HolderRequest request) {
+      return this;
+    }
+  }
+
+  /// Unique among the holders of its volume.
+  String id();
+
+  Access access();
+
+  /// The name in its grant, or [#LOCAL].
+  String client();
+
+  String host();
+
+  /// The node name of its gateway; empty in a pool.
+  String gateway();
+
+  HolderRequest request();
+
+  VolumeHolder withAccess(Access access);
+
+  VolumeHolder withRequest(HolderRequest request);
 
   /// The name of this host.
-  public static String hostName() throws IOException {
+  static String hostName() throws IOException {
     return sanitize(Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).getFirst());
   }
 
   /// Limits text from a client to 64 harmless characters.
-  public static String sanitize(String name) {
+  static String sanitize(String name) {
     return name.substring(0, Math.min(name.length(), MAX_NAME_CHARS)).replaceAll("[^\\w.-]", "_");
   }
 
   /// Whether it writes or may come to write.
-  public boolean mayWrite() {
-    return access == Access.WRITER || access == Access.STANDBY;
+  default boolean mayWrite() {
+    return access() == Access.WRITER || access() == Access.STANDBY;
+  }
+
+  /// The evidence by which its server can prove that it is gone, if it runs on that host.
+  default Optional<HolderLifetime> localLifetime() {
+    return switch (this) {
+      case LocalAttachment it -> Optional.of(it.lifetime());
+      case LocalGuest it -> Optional.of(it.lifetime());
+      case RemoteAttachment _, RemoteGuest _, KubernetesNode _ -> Optional.empty();
+    };
+  }
+
+  /// Whether it is a client that may run on another machine than its server.
+  default boolean isRemote() {
+    return switch (this) {
+      case RemoteAttachment _, RemoteGuest _ -> true;
+      case LocalAttachment _, LocalGuest _, KubernetesNode _ -> false;
+    };
   }
 
   /// Whether a server cannot tell the two apart, except by their IDs.
-  public boolean hasSameOrigin(VolumeHolder other) {
-    return kind == other.kind
-        && client.equals(other.client)
-        && machine.equals(other.machine)
-        && (lifetime == null
-            ? other.lifetime == null && host.equals(other.host)
-            : other.lifetime != null && lifetime.isIndistinguishableFrom(other.lifetime));
+  default boolean hasSameOrigin(VolumeHolder other) {
+    return client().equals(other.client())
+        && switch (this) {
+          case LocalAttachment own ->
+              other instanceof LocalAttachment it
+                  && own.machine().equals(it.machine())
+                  && own.lifetime().isIndistinguishableFrom(it.lifetime());
+          case RemoteAttachment own ->
+              other instanceof RemoteAttachment it
+                  && own.machine().equals(it.machine())
+                  && own.host().equals(it.host());
+          case LocalGuest own ->
+              other instanceof LocalGuest it
+                  && own.lifetime().isIndistinguishableFrom(it.lifetime());
+          case RemoteGuest own -> other instanceof RemoteGuest it && own.host().equals(it.host());
+          case KubernetesNode own ->
+              other instanceof KubernetesNode it && own.gateway().equals(it.gateway());
+        };
   }
 
   /// Whether the server with this gateway name, on this host, can prove that the holder is gone.
-  public boolean hasEnded(String server) {
-    return lifetime != null && lifetime.hasEnded(gateway.equals(server));
+  default boolean hasEnded(String server) {
+    return localLifetime().filter(it -> it.hasEnded(gateway().equals(server))).isPresent();
   }
 
   /// `CLIENT@HOST`, followed by `/PID` if its process is known.
-  public String name() {
-    return client
+  default String name() {
+    return client()
         + "@"
-        + host
-        + (lifetime != null && lifetime.pid() > 0 ? "/" + lifetime.pid() : "");
+        + host()
+        + localLifetime().filter(it -> it.pid() > 0).map(it -> "/" + it.pid()).orElse("");
   }
 
   /// The [#name] with remarks, as in `web@192.0.2.7 (guest, standby)`.
-  public String describe() {
+  default String describe() {
     var remarks = new StringJoiner(", ", " (", ")").setEmptyValue("");
-    if (kind == Kind.GUEST) {
+    if (this instanceof Guest) {
       remarks.add("guest");
     }
-    if (access != Access.WRITER) {
-      remarks.add(access == Access.READER ? "read-only" : access.name().toLowerCase(Locale.ROOT));
+    if (access() != Access.WRITER) {
+      remarks.add(
+          access() == Access.READER ? "read-only" : access().name().toLowerCase(Locale.ROOT));
     }
     return name() + remarks;
   }
 
   /// Whether `selector` is its ID, `CLIENT`, `CLIENT@HOST`, its name or its description.
-  public boolean matches(String selector) {
-    return List.of(id, client, client + "@" + host, name(), describe()).contains(selector);
+  default boolean matches(String selector) {
+    return List.of(id(), client(), client() + "@" + host(), name(), describe()).contains(selector);
   }
 
-  VolumeHolder with(Access newAccess, String newGateway) {
-    return new VolumeHolder(
-        id,
-        kind,
-        newAccess,
-        client,
-        host,
-        machine,
-        address,
-        newGateway,
-        lifetime,
-        endpoints,
-        request);
-  }
-
-  VolumeHolder with(@Nullable TcpEndpoints newEndpoints, HolderRequest newRequest) {
-    return new VolumeHolder(
-        id,
-        kind,
-        access,
-        client,
-        host,
-        machine,
-        address,
-        gateway,
-        lifetime,
-        newEndpoints,
-        newRequest);
-  }
-
-  VolumeHolder with(Access newAccess) {
-    return with(newAccess, gateway);
-  }
-
-  /// The form in catalogs, the masters' log and NBD options: the URL-encoded components, separated
-  /// by colons.
-  public String encode() {
-    var fields =
-        new ArrayList<Object>(
-            List.of(
-                id,
-                kind,
-                access,
-                client,
-                host,
-                machine,
-                address,
-                gateway,
-                request.state(),
-                request.id()));
-    fields.addAll(
-        endpoints == null
-            ? List.of("")
-            : List.of(endpoints.serverAddress(), endpoints.serverPort(), endpoints.clientPort()));
-    if (lifetime != null) {
-      fields.addAll(
-          List.of(
-              lifetime.boot(),
-              lifetime.scope(),
-              lifetime.pid(),
-              lifetime.startTicks(),
-              lifetime.path()));
-    }
-    return fields.stream()
-        .map(field -> URLEncoder.encode(field.toString(), UTF_8))
-        .collect(Collectors.joining(":"));
-  }
-
-  /// Parses the result of [#encode].
-  ///
-  /// @throws IllegalArgumentException if it is malformed
-  public static VolumeHolder decode(String text) {
-    var in =
-        Stream.of(text.split(":", -1)).map(field -> URLDecoder.decode(field, UTF_8)).iterator();
-    try {
-      var id = in.next();
-      var kind = Kind.valueOf(in.next());
-      var access = Access.valueOf(in.next());
-      var client = in.next();
-      var host = in.next();
-      var machine = in.next();
-      var address = in.next();
-      var gateway = in.next();
-      var request = new HolderRequest(HolderRequest.RequestState.valueOf(in.next()), in.next());
-      var server = in.next();
-      var endpoints =
-          server.isEmpty()
-              ? null
-              : new TcpEndpoints(server, Integer.parseInt(in.next()), Integer.parseInt(in.next()));
-      var lifetime =
-          in.hasNext()
-              ? new HolderLifetime(
-                  in.next(),
-                  Long.parseLong(in.next()),
-                  Long.parseLong(in.next()),
-                  Long.parseLong(in.next()),
-                  in.next())
-              : null;
-      return new VolumeHolder(
-          id, kind, access, client, host, machine, address, gateway, lifetime, endpoints, request);
-    } catch (NoSuchElementException e) {
-      throw new IllegalArgumentException("a holder lacks a field", e);
-    }
+  @Override
+  default SerializedHolder toProxy() {
+    return SerializedHolder.of(this);
   }
 }

@@ -2,7 +2,10 @@ package io.lumeo.block.holder;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder.Access;
-import io.lumeo.block.holder.VolumeHolder.Kind;
+import io.lumeo.block.holder.VolumeHolder.Guest;
+import io.lumeo.block.holder.VolumeHolder.KubernetesNode;
+import io.lumeo.block.holder.VolumeHolder.LocalAttachment;
+import io.lumeo.block.holder.VolumeHolder.RemoteGuest;
 import io.lumeo.problem.RemedyAction;
 import java.util.Comparator;
 import java.util.List;
@@ -105,7 +108,7 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   /// writer.
   ///
   /// @param connected the IDs of the entries that have a connection
-  public Optional<VolumeHolder> resumedBy(VolumeHolder guest, Set<String> connected) {
+  public Optional<VolumeHolder> resumedBy(Guest guest, Set<String> connected) {
     return blocking(guest)
         .or(() ->
             disconnectedTwins(guest, connected).stream()
@@ -113,7 +116,7 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   }
 
   /// The blocklist entry for a guest.
-  public Optional<VolumeHolder> blocking(VolumeHolder guest) {
+  public Optional<VolumeHolder> blocking(Guest guest) {
     return select(it -> it.access() == Access.BLOCKED && it.hasSameOrigin(guest)).stream()
         .findFirst();
   }
@@ -123,16 +126,15 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   ///
   /// @param guest a reader if a client without an entry is writing
   /// @throws StorageException.Busy if there are too many guests
-  public VolumeHolders open(String volume, VolumeHolder guest, Set<String> connected)
+  public VolumeHolders open(String volume, Guest guest, Set<String> connected)
       throws StorageException {
     var resumed = resumedBy(guest, connected).orElse(null);
     if (resumed == null) {
       var rivals = select(VolumeHolder::mayWrite);
-      boolean mayWrite =
-          guest.mayWrite() && rivals.stream().allMatch(it -> it.kind() == Kind.GUEST);
+      boolean mayWrite = guest.mayWrite() && rivals.stream().allMatch(it -> it instanceof Guest);
       return add(
           volume,
-          guest.with(
+          guest.withAccess(
               !mayWrite ? Access.READER : rivals.isEmpty() ? Access.WRITER : Access.STANDBY));
     }
     var twins = disconnectedTwins(guest, connected);
@@ -143,7 +145,10 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
             : refuse(twins::contains);
     return settled.replace(
         it -> it.id().equals(resumed.id()) && it.access() != Access.BLOCKED,
-        it -> it.with(guest.endpoints(), it.request()));
+        it ->
+            it instanceof RemoteGuest old && guest instanceof RemoteGuest now
+                ? old.withEndpoints(now.endpoints())
+                : it);
   }
 
   /// Passes a guest's rights to its newer connection, if it has made one while the lost one was
@@ -161,7 +166,8 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
                 .stream()
                 .findFirst()
                 .map(twin ->
-                    replace(twin::equals, it -> it.with(lost.access())).release(lost::equals)))
+                    replace(twin::equals, it -> it.withAccess(lost.access()))
+                        .release(lost::equals)))
         .orElse(this);
   }
 
@@ -186,27 +192,30 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
     }
     return replace(
         holder::equals,
-        it -> it.with(Access.WRITER, it.kind() == Kind.GUEST ? gateway : it.gateway()));
+        it ->
+            (it instanceof Guest guest ? guest.withGateway(gateway) : it)
+                .withAccess(Access.WRITER));
   }
 
   /// Makes the selected guests readers permanently: their caches are out of date once another
   /// client has written.
   public VolumeHolders refuse(Predicate<VolumeHolder> selected) {
     return replace(
-        selected.and(it -> it.kind() == Kind.GUEST && it.mayWrite()), it -> it.with(Access.READER));
+        selected.and(it -> it instanceof Guest && it.mayWrite()),
+        it -> it.withAccess(Access.READER));
   }
 
   /// Changes the request of the selected holders.
   public VolumeHolders request(
       Predicate<VolumeHolder> selected, UnaryOperator<HolderRequest> step) {
-    return replace(selected, it -> it.with(it.endpoints(), step.apply(it.request())));
+    return replace(selected, it -> it.withRequest(step.apply(it.request())));
   }
 
   /// Removes entries. A standby that is left alone becomes the writer.
   public VolumeHolders release(Predicate<VolumeHolder> selected) {
     var rest = with(select(selected.negate()));
     return rest.select(VolumeHolder::mayWrite).size() == 1
-        ? rest.replace(VolumeHolder::mayWrite, it -> it.with(Access.WRITER))
+        ? rest.replace(VolumeHolder::mayWrite, it -> it.withAccess(Access.WRITER))
         : rest;
   }
 
@@ -219,10 +228,9 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
             chosen.contains(it)
                 || chosen.stream()
                     .anyMatch(other ->
-                        isNodeOf(other, it)
-                            || (it.kind() == Kind.GUEST && it.hasSameOrigin(other)));
-    return replace(affected.and(it -> it.kind() == Kind.GUEST), it -> it.with(Access.BLOCKED))
-        .release(affected.and(it -> it.kind() != Kind.GUEST));
+                        isNodeOf(other, it) || (it instanceof Guest && it.hasSameOrigin(other)));
+    return replace(affected.and(it -> it instanceof Guest), it -> it.withAccess(Access.BLOCKED))
+        .release(affected.and(it -> !(it instanceof Guest)));
   }
 
   /// The error for the I/O of a holder that has lost its entry or is blocked.
@@ -233,13 +241,12 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   }
 
   private static boolean isNodeOf(VolumeHolder node, VolumeHolder attachment) {
-    return node.kind() == Kind.NODE
-        && attachment.kind() == Kind.ATTACHMENT
-        && attachment.lifetime() != null
+    return node instanceof KubernetesNode
+        && attachment instanceof LocalAttachment
         && node.gateway().equals(attachment.gateway());
   }
 
-  private List<VolumeHolder> disconnectedTwins(VolumeHolder guest, Set<String> connected) {
+  private List<VolumeHolder> disconnectedTwins(Guest guest, Set<String> connected) {
     return select(it ->
         it.hasSameOrigin(guest) && it.access() != Access.BLOCKED && !connected.contains(it.id()));
   }

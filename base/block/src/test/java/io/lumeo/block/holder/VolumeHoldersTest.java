@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.holder.VolumeHolder.Access;
+import io.lumeo.block.holder.VolumeHolder.Guest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,8 +40,8 @@ class VolumeHoldersTest {
 
   @Test
   void aGuestKeepsItsEntryWhenTheContainerOfItsServerRestarts() throws IOException {
-    var before = VolumeHolder.decode("1:GUEST:WRITER:local:old::::NONE:::boot:4026532001:0:0:");
-    var after = VolumeHolder.decode("2:GUEST:WRITER:local:new::::NONE:::boot:4026532002:0:0:");
+    var before = decodeGuest("1:GUEST:WRITER:local:old::::NONE:::boot:4026532001:0:0:");
+    var after = decodeGuest("2:GUEST:WRITER:local:new::::NONE:::boot:4026532002:0:0:");
     var holders = VolumeHolders.NONE.open("v", before, Set.of());
 
     assertThat(holders.open("v", after, Set.of())).isEqualTo(holders);
@@ -50,10 +51,10 @@ class VolumeHoldersTest {
     assertThat(holders.detach(_ -> true).blocking(after)).isPresent();
     assertThat(
             List.of(
-                after.encode().replace("boot", "later"),
-                after.encode().replace(":0:0:", ":7:9:"),
-                after.encode().replace("local", "other")))
-        .map(VolumeHolder::decode)
+                after.toProxy().encode().replace("boot", "later"),
+                after.toProxy().encode().replace(":0:0:", ":7:9:"),
+                after.toProxy().encode().replace("local", "other")))
+        .map(VolumeHoldersTest::decodeGuest)
         .noneMatch(before::hasSameOrigin);
   }
 
@@ -98,7 +99,7 @@ class VolumeHoldersTest {
   }
 
   @Test
-  void theTagsOfThePreviousReleaseLastAsLongAsTheirHolders() {
+  void theTagsOfRelease020LastAsLongAsTheirHolders() {
     var tags =
         List.of(
             "gold",
@@ -125,8 +126,18 @@ class VolumeHoldersTest {
     return LegacyHolderTags.parse(text).orElseThrow();
   }
 
-  private static VolumeHolder guest(String id) {
-    return new VolumeHolder(
-        id, VolumeHolder.Kind.GUEST, Access.WRITER, "web", "192.0.2.1", "", "", null);
+  private static Guest guest(String id) {
+    return new VolumeHolder.RemoteGuest(
+        id,
+        Access.WRITER,
+        "web",
+        "192.0.2.7",
+        "",
+        new TcpEndpoints("192.0.2.1", 10809, 40000),
+        HolderRequest.NONE);
+  }
+
+  private static Guest decodeGuest(String text) {
+    return (Guest) SerializedHolder.decode(text).resolve();
   }
 }

@@ -1,5 +1,7 @@
 package io.lumeo.common.json;
 
+import io.lumeo.problem.SerializationProxy;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.time.DateTimeException;
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// | --- | --- |
 /// | record | an object with a field for each component |
 /// | record of a sealed interface | the same, with `"type": "extend-volume"` first |
+/// | a type with a [SerializationProxy] | that record |
 /// | enum | its [#enumName] |
 /// | `Instant`, `LocalDate`, `Duration` | ISO 8601 text |
 /// | `Path` | text |
@@ -40,6 +43,14 @@ public final class JsonRecordMapper {
   private static final Instant MIN_INSTANT = Instant.parse("0001-01-01T00:00:00Z");
   private static final Instant MAX_INSTANT = Instant.parse("9999-12-31T00:00:00Z");
 
+  private static final ClassValue<Class<?>> SERIALIZED_TYPES =
+      new ClassValue<>() {
+        @Override
+        protected Class<?> computeValue(Class<?> type) {
+          return typeArgument(type, SerializationProxy.Source.class);
+        }
+      };
+
   private JsonRecordMapper() {}
 
   /// Converts a value to a JSON tree.
@@ -47,6 +58,7 @@ public final class JsonRecordMapper {
     return switch (value) {
       case null -> null;
       case String _, Number _, Boolean _ -> value;
+      case SerializationProxy.Source<?> source -> fields(source.toProxy());
       case Record item -> fields(item);
       case Map<?, ?> map -> {
         var tree = new LinkedHashMap<String, @Nullable Object>();
@@ -156,6 +168,16 @@ public final class JsonRecordMapper {
 
   // Introspection for schema generators, such as OpenAPI
 
+  /// The type whose structure a type has in JSON: its [SerializationProxy], or itself.
+  public static Class<?> serializedType(Class<?> type) {
+    return SERIALIZED_TYPES.get(type);
+  }
+
+  /// The name of a type in schemas. A [SerializationProxy] has that of its value's type.
+  public static String schemaName(Class<?> type) {
+    return typeArgument(type, SerializationProxy.class).getSimpleName();
+  }
+
   /// The records that a sealed interface permits, also through sealed interfaces below it.
   public static List<Class<?>> subtypes(Class<?> sealed) {
     var records = new ArrayList<Class<?>>();
@@ -179,5 +201,15 @@ public final class JsonRecordMapper {
   /// Whether a client may omit the field.
   public static boolean isOptional(RecordComponent component) {
     return isNullable(component) || Collection.class.isAssignableFrom(component.getType());
+  }
+
+  /// The argument with which `type` implements a generic interface; `type` if it does not.
+  private static Class<?> typeArgument(Class<?> type, Class<?> generic) {
+    for (var implemented : type.getGenericInterfaces()) {
+      if (implemented instanceof ParameterizedType it && it.getRawType() == generic) {
+        return (Class<?>) it.getActualTypeArguments()[0];
+      }
+    }
+    return type;
   }
 }

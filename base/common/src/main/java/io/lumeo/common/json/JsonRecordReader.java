@@ -3,6 +3,7 @@ package io.lumeo.common.json;
 import io.lumeo.common.json.RecordReflectionCache.Component;
 import io.lumeo.problem.EnumFallback;
 import io.lumeo.problem.Remedy;
+import io.lumeo.problem.SerializationProxy;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -63,7 +64,9 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument, boolean ig
     if (!(tree instanceof Map<?, ?> fields)) {
       throw new InvalidJsonException("expected a JSON object, not " + describeValue(tree));
     }
-    var type = RecordReflectionCache.of(declared.isSealed() ? subtype(fields, declared) : declared);
+    var serialized = JsonRecordMapper.serializedType(declared);
+    var type =
+        RecordReflectionCache.of(serialized.isSealed() ? subtype(fields, serialized) : serialized);
     var components = type.componentList();
     var arguments = new @Nullable Object[components.size()];
     int known = 0;
@@ -79,7 +82,8 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument, boolean ig
       arguments[i] = argument(fields, components.get(i), arguments[i]);
     }
     try {
-      return type.construct(arguments);
+      var value = type.construct(arguments);
+      return serialized == declared ? value : ((SerializationProxy<?>) value).resolve();
     } catch (IllegalArgumentException refused) {
       throw new InvalidJsonException(String.valueOf(refused.getMessage()));
     }

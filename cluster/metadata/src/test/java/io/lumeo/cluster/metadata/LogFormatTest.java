@@ -2,6 +2,7 @@ package io.lumeo.cluster.metadata;
 
 import static io.lumeo.cluster.metadata.ModelCluster.TINY;
 import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,6 +27,10 @@ import org.junit.jupiter.api.Test;
 class LogFormatTest {
   private static final HexFormat HEX = HexFormat.of();
 
+  /// The holders in the recording of 1.3 combine fields at random, as no node did. See
+  /// [#decodesHoldersOfRelease030].
+  private static final String HOLDER = HEX.formatHex(":ATTACHMENT:".getBytes(US_ASCII));
+
   @BeforeAll
   static void recordIfAsked() throws IOException {
     if (Boolean.getBoolean("rewrite")) {
@@ -46,10 +51,22 @@ class LogFormatTest {
   void decodesEntriesOfEveryVersion() throws IOException {
     for (var version : versions()) {
       for (var entry : recorded(version, "entry")) {
+        if (version.equals(new ProtocolVersion(1, 3)) && entry.contains(HOLDER)) {
+          continue;
+        }
         var command = ClusterMetadataCommandCodec.decode(HEX.parseHex(entry.split(" ", -1)[1]));
         assertEquals(entry, entry(command), "an entry of " + version);
       }
     }
+  }
+
+  @Test
+  void decodesHoldersOfRelease030() throws IOException {
+    var entry =
+        Files.readString(recording(CURRENT).resolveSibling("set-holders-0.3.0.hex")).strip();
+
+    assertEquals(
+        "ChangeVolumes " + entry, entry(ClusterMetadataCommandCodec.decode(HEX.parseHex(entry))));
   }
 
   @Test

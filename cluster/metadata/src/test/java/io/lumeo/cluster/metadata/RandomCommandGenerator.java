@@ -52,7 +52,9 @@ final class RandomCommandGenerator {
             before,
             new VolumeHolders(
                 before.version() + 1,
-                before.entries().isEmpty() ? List.of(VolumeHolder.node(uuid, name)) : List.of()),
+                before.entries().isEmpty()
+                    ? List.of(new VolumeHolder.KubernetesNode(uuid, name))
+                    : List.of()),
             false);
       }
       case 12, 13 ->

@@ -177,7 +177,9 @@ final class RpcMessageCodec {
 
   /// `DatanodeRequest.PrepareReplicas`
   static String name(Class<?> request) {
-    return request.getNestHost().getSimpleName() + "." + request.getSimpleName();
+    return JsonRecordMapper.schemaName(request.getNestHost())
+        + "."
+        + JsonRecordMapper.schemaName(request);
   }
 
   private static FileListingPage listing(RpcFrame frame) throws ClusterException {

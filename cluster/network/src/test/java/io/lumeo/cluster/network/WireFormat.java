@@ -87,7 +87,7 @@ final class WireFormat {
           .map(this::visit)
           .collect(Collectors.joining(",", visit(generic.getRawType()) + "<", ">"));
     }
-    var plain = (Class<?>) type;
+    var plain = JsonRecordMapper.serializedType((Class<?>) type);
     if (!plain.getName().startsWith("io.lumeo.")) {
       return plain.getSimpleName();
     }

@@ -157,7 +157,8 @@ final class MappingLogManager implements Closeable {
           var rest =
               living.detach(it ->
                   it.mayWrite()
-                      && (it.lifetime() != null || it.client().equals(VolumeHolder.LOCAL)));
+                      && (it.localLifetime().isPresent()
+                          || it.client().equals(VolumeHolder.LOCAL)));
           if (!rest.equals(living)) {
             changed.put(id, rest);
           }

@@ -4,7 +4,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.holder.LegacyHolderTags;
-import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.SerializedHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
@@ -376,8 +376,8 @@ public final class VolumeCatalog implements Closeable {
     var all =
         Stream.of(required(fields, "list").split(",", -1))
             .filter(text -> !text.isEmpty())
-            .map(VolumeHolder::decode)
-            .filter(holder -> !isCopy || holder.lifetime() == null)
+            .map(text -> SerializedHolder.decode(text).resolve())
+            .filter(holder -> !isCopy || holder.localLifetime().isEmpty())
             .toList();
     holders.put(
         new ThinDeviceId(Integer.parseInt(required(fields, "id"))), new VolumeHolders(0, all));
@@ -895,7 +895,8 @@ public final class VolumeCatalog implements Closeable {
 
   private static String format(ThinDeviceId id, VolumeHolders record, Path catalog)
       throws IOException {
-    var list = record.entries().stream().map(VolumeHolder::encode).collect(Collectors.joining(","));
+    var list =
+        record.entries().stream().map(it -> it.toProxy().encode()).collect(Collectors.joining(","));
     return HOLDERS
         + join(
             new TreeMap<>(

@@ -50,7 +50,7 @@ public final class VolumeHolderTable {
       throws IOException {
     ThinPool.RepeatableWrite write = () -> tryReplace(id, expected, next, mustPersist);
     var guests =
-        next.select(it -> it.kind() == VolumeHolder.Kind.GUEST && !expected.entries().contains(it));
+        next.select(it -> it instanceof VolumeHolder.Guest && !expected.entries().contains(it));
     return (mustPersist || guests.isEmpty()) ? write.run() : pool.writeWhenSpaceAllows(write);
   }
 
@@ -97,6 +97,6 @@ public final class VolumeHolderTable {
 
   private static boolean isSafeToForget(VolumeHolders before, VolumeHolders after) {
     return after.select(it -> !before.entries().contains(it)).stream()
-        .allMatch(it -> it.kind() == VolumeHolder.Kind.ATTACHMENT && !it.mayWrite());
+        .allMatch(it -> it instanceof VolumeHolder.HostAttachment && !it.mayWrite());
   }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderRequest;
+import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.testing.ExternalTool;
@@ -157,8 +159,14 @@ class FullFileSystemsIT {
 
   private void assertGuestWaitsUntilFreed(ThinVolumeManager volumes) throws Exception {
     var guest =
-        new VolumeHolder(
-            "g", VolumeHolder.Kind.GUEST, VolumeHolder.Access.WRITER, "", "", "", "", null);
+        new VolumeHolder.RemoteGuest(
+            "g",
+            VolumeHolder.Access.WRITER,
+            "",
+            "",
+            "",
+            new TcpEndpoints("::1", 1, 2),
+            HolderRequest.NONE);
     var events = new Semaphore(0);
     volumes.addListener(_ -> events.release());
     var id = volumes.get("v").id();

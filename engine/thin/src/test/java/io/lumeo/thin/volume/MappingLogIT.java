@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.testing.ExternalTool;
@@ -178,15 +179,14 @@ class MappingLogIT {
             new ThinVolumeManager.FormatOptions(BLOCK, 16 << 20, 1 << 20, PoolOptions.DEFAULT))) {
       var id = created.createVolume("v", 1 << 20, Set.of(), null, null).id();
       var mount =
-          new VolumeHolder(
+          new VolumeHolder.LocalAttachment(
               "1",
-              VolumeHolder.Kind.ATTACHMENT,
               VolumeHolder.Access.WRITER,
-              VolumeHolder.LOCAL,
               "",
               "",
               "",
-              HolderLifetime.ofPath(scratch));
+              HolderLifetime.ofPath(scratch),
+              HolderRequest.NONE);
       created
           .holders()
           .replace(id, VolumeHolders.NONE, VolumeHolders.NONE.attach("v", mount), true);

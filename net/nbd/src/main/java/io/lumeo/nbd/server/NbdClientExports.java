@@ -9,6 +9,7 @@ import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportName;
@@ -273,7 +274,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
         .orElseThrow(() -> new StorageException.Unsupported("this server records no attachments"));
   }
 
-  private static VolumeHolder holderOf(NbdControlRequest request) throws StorageException {
+  private static RequestedHolder holderOf(NbdControlRequest request) throws StorageException {
     return Optional.ofNullable(request.holder())
         .filter(it -> !it.id().isEmpty())
         .orElseThrow(

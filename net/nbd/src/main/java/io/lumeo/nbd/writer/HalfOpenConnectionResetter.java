@@ -1,6 +1,7 @@
 package io.lumeo.nbd.writer;
 
 import io.lumeo.block.holder.TcpEndpoints;
+import io.lumeo.block.holder.VolumeHolder.RemoteGuest;
 import io.lumeo.nbd.NbdHolderStore;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -63,7 +64,10 @@ final class HalfOpenConnectionResetter {
 
   private boolean tryReset(String uuid, String host, TcpEndpoints endpoints) {
     try (var socket = new Socket(Proxy.NO_PROXY)) {
-      if (!store.read(uuid).select(it -> endpoints.equals(it.endpoints())).isEmpty()) {
+      if (!store
+          .read(uuid)
+          .select(it -> it instanceof RemoteGuest guest && guest.endpoints().equals(endpoints))
+          .isEmpty()) {
         socket.setReuseAddress(true);
         socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
         socket.bind(new InetSocketAddress(endpoints.serverAddress(), endpoints.serverPort()));

@@ -5,6 +5,7 @@ import io.lumeo.block.TokenBucket;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdHolderStore;
@@ -85,7 +86,7 @@ public final class HolderRegistry implements AutoCloseable {
   /// Records an attachment.
   ///
   /// @throws StorageException.Busy if the volume has another writer
-  public void attach(NbdExport export, VolumeHolder requested, NbdPeer peer, boolean takesOver)
+  public void attach(NbdExport export, RequestedHolder requested, NbdPeer peer, boolean takesOver)
       throws IOException {
     var uuid = export.uuid().orElseThrow();
     var wanted = peer.asAttachment(requested, store.gateway());
@@ -164,7 +165,11 @@ public final class HolderRegistry implements AutoCloseable {
       if (!own.isEmpty()) {
         apply(volume.getKey(), holders -> holders);
       }
-      own.forEach(holder -> resetter.start(volume.getKey(), holder.host(), holder.endpoints()));
+      for (var holder : own) {
+        if (holder instanceof VolumeHolder.RemoteGuest guest) {
+          resetter.start(volume.getKey(), guest.host(), guest.endpoints());
+        }
+      }
     }
   }
 

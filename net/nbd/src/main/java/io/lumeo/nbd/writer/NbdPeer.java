@@ -4,7 +4,16 @@ import io.lumeo.block.holder.HolderLifetime;
 import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
-import java.util.Optional;
+import io.lumeo.block.holder.VolumeHolder.Access;
+import io.lumeo.block.holder.VolumeHolder.Guest;
+import io.lumeo.block.holder.VolumeHolder.HostAttachment;
+import io.lumeo.block.holder.VolumeHolder.KubernetesNode;
+import io.lumeo.block.holder.VolumeHolder.LocalAttachment;
+import io.lumeo.block.holder.VolumeHolder.LocalGuest;
+import io.lumeo.block.holder.VolumeHolder.RemoteAttachment;
+import io.lumeo.block.holder.VolumeHolder.RemoteGuest;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -41,38 +50,39 @@ public record NbdPeer(
     return client + "@" + host;
   }
 
-  VolumeHolder asGuest(VolumeHolder.Access access, String gateway) {
-    return new VolumeHolder(
-        UUID.randomUUID().toString(),
-        VolumeHolder.Kind.GUEST,
-        access,
-        client,
-        host,
-        "",
-        "",
-        gateway,
-        lifetime,
-        endpoints,
-        HolderRequest.NONE);
+  Guest asGuest(Access access, String gateway) {
+    var id = UUID.randomUUID().toString();
+    return lifetime != null
+        ? new LocalGuest(id, access, client, host, gateway, lifetime, HolderRequest.NONE)
+        : new RemoteGuest(
+            id,
+            access,
+            client,
+            host,
+            gateway,
+            Objects.requireNonNull(endpoints),
+            HolderRequest.NONE);
   }
 
-  /// Replaces what a client must not choose. Only the server's own user and root may name a path,
-  /// and not through a tunnel from another machine.
-  VolumeHolder asAttachment(VolumeHolder requested, String gateway) {
-    return new VolumeHolder(
-        VolumeHolder.sanitize(requested.id()),
-        VolumeHolder.Kind.ATTACHMENT,
-        requested.mayWrite() ? VolumeHolder.Access.WRITER : VolumeHolder.Access.READER,
-        client,
-        VolumeHolder.sanitize(requested.host()),
-        VolumeHolder.sanitize(requested.machine()),
-        isRemote() ? host : "",
-        gateway,
-        Optional.ofNullable(requested.lifetime())
-            .filter(it -> isTrusted() && !it.hasEnded(true))
-            .orElse(null),
-        null,
-        HolderRequest.NONE);
+  /// Adds what a client must not choose. Only the server's own user and root may name a path, and
+  /// not through a tunnel from another machine.
+  HostAttachment asAttachment(RequestedHolder requested, String gateway) {
+    var id = VolumeHolder.sanitize(requested.id());
+    var name = VolumeHolder.sanitize(requested.host());
+    var machine = VolumeHolder.sanitize(requested.machine());
+    var path = requested.lifetime();
+    return path != null && isTrusted() && !path.hasEnded(true)
+        ? new LocalAttachment(
+            id, requested.access(), name, machine, gateway, path, HolderRequest.NONE)
+        : new RemoteAttachment(
+            id,
+            requested.access(),
+            client,
+            name,
+            machine,
+            isRemote() ? host : null,
+            gateway,
+            HolderRequest.NONE);
   }
 
   boolean isTrusted() {
@@ -81,11 +91,10 @@ public record NbdPeer(
 
   /// Whether it may use or release an attachment by its ID.
   boolean owns(VolumeHolder holder) {
-    return switch (holder.kind()) {
-      case ATTACHMENT ->
-          holder.client().equals(client) && (isTrusted() || holder.lifetime() == null);
-      case NODE -> isTrusted();
-      case GUEST -> false;
+    return switch (holder) {
+      case LocalAttachment _, KubernetesNode _ -> isTrusted();
+      case RemoteAttachment it -> it.client().equals(client);
+      case Guest _ -> false;
     };
   }
 }

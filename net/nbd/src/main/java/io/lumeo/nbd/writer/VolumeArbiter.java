@@ -3,7 +3,10 @@ package io.lumeo.nbd.writer;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolder.Access;
-import io.lumeo.block.holder.VolumeHolder.Kind;
+import io.lumeo.block.holder.VolumeHolder.Guest;
+import io.lumeo.block.holder.VolumeHolder.HostAttachment;
+import io.lumeo.block.holder.VolumeHolder.LocalAttachment;
+import io.lumeo.block.holder.VolumeHolder.RemoteAttachment;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdHolderStore;
@@ -12,7 +15,6 @@ import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -81,7 +83,7 @@ final class VolumeArbiter {
         awaitTurn(
             grace,
             () -> {
-              withoutGone(known).release(it -> it.kind() == Kind.GUEST).requireNoWriter(volume);
+              withoutGone(known).release(it -> it instanceof Guest).requireNoWriter(volume);
               requireNoConnection(it -> it.holder().isEmpty());
             });
       }
@@ -217,7 +219,7 @@ final class VolumeArbiter {
   }
 
   /// Records an attachment. It replaces those that its machine has left behind.
-  void attach(NbdExport export, VolumeHolder wanted, NbdPeer peer, boolean takesOver)
+  void attach(NbdExport export, HostAttachment wanted, NbdPeer peer, boolean takesOver)
       throws IOException {
     if (takesOver) {
       reload();
@@ -225,11 +227,7 @@ final class VolumeArbiter {
           true,
           current ->
               current
-                  .detach(it ->
-                      it.mayWrite()
-                          && !it.equals(wanted)
-                          && it.kind() != Kind.NODE
-                          && it.lifetime() == null)
+                  .detach(it -> it.mayWrite() && !it.equals(wanted) && it.isRemote())
                   .attach(export.name(), wanted));
       connections.stream()
           .filter(it -> it.isWriting() && it.holder().isEmpty())
@@ -253,13 +251,20 @@ final class VolumeArbiter {
     update(false, change);
   }
 
+  private static boolean hasOtherAddress(VolumeHolder old, HostAttachment wanted) {
+    return old instanceof RemoteAttachment before
+        && wanted instanceof RemoteAttachment now
+        && before.address() != null
+        && !before.address().equals(now.address());
+  }
+
   /// A clone of a virtual machine has the same name, machine ID and credentials, but another
   /// address.
-  private boolean isPredecessor(VolumeHolder old, VolumeHolder wanted, NbdPeer peer) {
+  private boolean isPredecessor(VolumeHolder old, HostAttachment wanted, NbdPeer peer) {
     return !old.equals(wanted)
         && old.hasSameOrigin(wanted)
-        && (old.address().isEmpty() || old.address().equals(wanted.address()))
-        && (wanted.mayWrite() || !old.mayWrite() || old.lifetime() != null)
+        && !hasOtherAddress(old, wanted)
+        && (wanted.mayWrite() || !old.mayWrite() || old instanceof LocalAttachment)
         && connections.stream()
             .noneMatch(it -> it.holder().equals(old.id()) && !it.peer.name().equals(peer.name()));
   }
@@ -315,7 +320,7 @@ final class VolumeArbiter {
     return known.entries().stream()
         .anyMatch(it ->
             isGone(it)
-                || Optional.ofNullable(it.lifetime())
+                || it.localLifetime()
                     .filter(own -> !own.hasEnded(true) || isOfThisServer(it.id()))
                     .isPresent());
   }
@@ -355,7 +360,7 @@ final class VolumeArbiter {
   /// A process may have passed its socket on, as `nbd-client` does to the kernel.
   private boolean isGone(VolumeHolder holder) {
     return (departed.contains(holder.id()) && holder.access() != Access.BLOCKED)
-        || (!(holder.kind() == Kind.GUEST && connected().contains(holder.id()))
+        || (!(holder instanceof Guest && connected().contains(holder.id()))
             && holder.hasEnded(store.gateway()));
   }
 

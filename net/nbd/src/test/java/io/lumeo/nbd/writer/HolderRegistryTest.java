@@ -9,11 +9,13 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderLifetime;
 import io.lumeo.block.holder.HolderRequest.RequestState;
+import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolder.Access;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.GatedDevice;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdHolderStore;
@@ -272,14 +274,18 @@ class HolderRegistryTest {
     registry.attach(storage, holder(id, access, null), peer(address), false);
   }
 
-  private static VolumeHolder holder(String id, Access access, HolderLifetime lifetime) {
-    return new VolumeHolder(
-        id, VolumeHolder.Kind.ATTACHMENT, access, "", "host", "machine", "", lifetime);
+  private static RequestedHolder holder(String id, Access access, HolderLifetime lifetime) {
+    return new RequestedHolder(id, access == Access.WRITER, "host", "machine", lifetime);
   }
 
   private NbdPeer peer(String address) {
     return new NbdPeer(
-        "web", address, NbdPeer.Trust.REMOTE, null, null, () -> disconnected.add(address));
+        "web",
+        address,
+        NbdPeer.Trust.REMOTE,
+        null,
+        new TcpEndpoints("192.0.2.1", 10809, 40000),
+        () -> disconnected.add(address));
   }
 
   /// @param suffix empty for a guest

@@ -121,7 +121,7 @@ public record GuestDiskService(LocalServiceContext context) {
   private static void reconnectAndResize(
       StorageSystem system, LibvirtDomain domain, DomainDisk disk, Volume volume)
       throws StorageException {
-    var guest = HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.GUEST);
+    var guest = HolderRequestSender.toWriter(system, volume, VolumeHolder.Guest.class);
     if (guest.isEmpty()) {
       awaitResize(domain, disk, volume);
       return;

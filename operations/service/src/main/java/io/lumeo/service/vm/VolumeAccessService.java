@@ -129,8 +129,7 @@ public record VolumeAccessService(ServiceContext context) {
         volume.holders().stream()
             .filter(it ->
                 it.access() != VolumeHolder.Access.BLOCKED
-                    && it.kind() != VolumeHolder.Kind.NODE
-                    && it.lifetime() == null
+                    && it.isRemote()
                     && it.client().equals(VolumeHolder.sanitize(grantee.name())))
             .map(VolumeHolder::id)
             .toList();

@@ -64,8 +64,8 @@ public record HolderService(ServiceContext context) {
                   : "'%s' is detached from %s, whose I/O now fails";
           boolean staysBlocked =
               !unblocks
-                  && first.kind() == VolumeHolder.Kind.GUEST
-                  && (first.lifetime() == null || first.lifetime().pid() == 0);
+                  && first instanceof VolumeHolder.Guest
+                  && first.localLifetime().filter(it -> it.pid() > 0).isEmpty();
           return ChangeSet.of(
                   new Change.UpdateHolders(
                       volume.uuid(), action, selected.stream().map(VolumeHolder::id).toList()))
@@ -89,7 +89,7 @@ public record HolderService(ServiceContext context) {
     var writers = found.stream().filter(it -> it.access() == VolumeHolder.Access.WRITER).toList();
     if (client == null
         && !writers.isEmpty()
-        && found.stream().allMatch(it -> it.kind() == VolumeHolder.Kind.GUEST)) {
+        && found.stream().allMatch(it -> it instanceof VolumeHolder.Guest)) {
       return writers;
     }
     if (found.isEmpty()) {

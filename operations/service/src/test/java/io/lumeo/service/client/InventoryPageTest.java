@@ -47,7 +47,7 @@ class InventoryPageTest {
                 (long) number,
                 null,
                 List.of(new VolumeDamage(new VolumeRange(0, 512), "1")),
-                List.of(VolumeHolder.node("1", "gateway"))))
+                List.of(new VolumeHolder.KubernetesNode("1", "gateway"))))
         .build();
   }
 

@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
 import io.lumeo.block.holder.HolderLifetime;
-import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.compatibility.containers.ClaimMatrix;
 import io.lumeo.compatibility.containers.CsiClient;
 import io.lumeo.compatibility.containers.PluginProcess;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
@@ -58,15 +58,7 @@ class CsiOnClusterIT {
       assertFails(Code.NOT_FOUND, () -> csi.attach(volume, "unknown"));
       csi.attach(volume, "gateway-1");
       var attachment =
-          new VolumeHolder(
-              "stale",
-              VolumeHolder.Kind.ATTACHMENT,
-              VolumeHolder.Access.WRITER,
-              "",
-              "one",
-              "",
-              "",
-              HolderLifetime.ofPath(scratch));
+          new RequestedHolder("stale", true, "one", "", HolderLifetime.ofPath(scratch));
       NbdClient.control(
           UnixDomainSocketAddress.of(cluster.nbdSocket("gateway-1")),
           new NbdControlRequest(NbdControlRequest.Operation.ATTACH, volume, attachment),

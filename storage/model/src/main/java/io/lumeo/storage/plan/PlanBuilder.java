@@ -324,7 +324,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     try {
       return new HolderUpdate(
           "reserve '%s' for node %s".formatted(name, node),
-          before.attach(name, VolumeHolder.node(node, node)));
+          before.attach(name, new VolumeHolder.KubernetesNode(node, node)));
     } catch (StorageException e) {
       throw busy(e);
     }

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.metadata.codec;
 
-import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.SerializedHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaCounts;
@@ -94,11 +94,12 @@ public final class ProtocolRecordCodec {
 
   static BinaryEncoder write(BinaryEncoder out, VolumeHolders holders) {
     return out.number(holders.version())
-        .list(holders.entries(), holder -> out.text(holder.encode()));
+        .list(holders.entries(), holder -> out.text(holder.toProxy().encode()));
   }
 
   static VolumeHolders readHolders(BinaryDecoder in) {
-    return new VolumeHolders(in.number(), in.list(() -> VolumeHolder.decode(in.text())));
+    return new VolumeHolders(
+        in.number(), in.list(() -> SerializedHolder.decode(in.text()).resolve()));
   }
 
   public static BinaryEncoder write(BinaryEncoder out, DatanodeStatus status) {
