@@ -174,10 +174,7 @@ final class AttachmentSupervisor implements Closeable {
   /// Reconnects the direct attachments that have lost their servers.
   private void checkLinks(Map<String, Path> byBackend) throws IOException {
     var direct =
-        states.keySet().stream()
-            .map(devices::stack)
-            .filter(it -> it.has(DeviceStack.Flag.DIRECT))
-            .toList();
+        states.keySet().stream().map(devices::stack).filter(it -> it.state().direct()).toList();
     if (direct.isEmpty()) {
       close(); // the subscription would not survive a reload of the module
       return;

@@ -4,16 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.LinuxKernelDevices;
+import io.lumeo.host.records.AttachmentRecordFile;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
@@ -24,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Collection;
@@ -61,7 +59,6 @@ public final class DeviceAttacher {
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
   private static final Duration POLL = Duration.ofMillis(20);
-  private static final String RECORD = ".json";
   private static final Pattern RECORD_NAME = Pattern.compile("[\\w-]{3,}");
 
   /// The suffix of the record of a remote attachment that has ended, until its server knows that.
@@ -186,7 +183,10 @@ public final class DeviceAttacher {
 
   /// The selected attachments, including those whose device is gone or whose record is unreadable.
   List<Attachment> records(Predicate<Attachment> selected) throws IOException {
-    return files(RECORD).stream().flatMap(file -> read(file).stream()).filter(selected).toList();
+    return files(AttachmentRecordFile.SUFFIX).stream()
+        .flatMap(file -> read(file).stream())
+        .filter(selected)
+        .toList();
   }
 
   /// The attachments that have ended in the caller's namespaces, and still need [#releaseAtServer].
@@ -225,7 +225,7 @@ public final class DeviceAttacher {
 
   private static Optional<PendingRelease> readOrDiscard(Path file) {
     try {
-      return read(file, PendingRelease.class);
+      return AttachmentRecordFile.read(file, PendingRelease.class);
     } catch (IOException e) {
       if (file.toFile().delete()) {
         LOG.log(
@@ -256,7 +256,7 @@ public final class DeviceAttacher {
 
   /// Fails with the reason if an attachment's record is unreadable.
   void requireReadable(Attachment attachment) throws IOException {
-    if (read(recordFile(directory(attachment.id())), Attachment.class)
+    if (AttachmentRecordFile.read(recordFile(directory(attachment.id())), Attachment.class)
         .filter(it -> it.source().isOfRelease020())
         .isPresent()) {
       throw new StorageException.Unsupported("it was written by Lumeo 0.2.0");
@@ -297,7 +297,7 @@ public final class DeviceAttacher {
 
   /// Whether [#abort(String)] has failed its I/O.
   boolean isAborted(Attachment attachment) {
-    return stack(attachment).has(DeviceStack.Flag.ABORTED);
+    return stack(attachment).state().isAborted();
   }
 
   private boolean completesRead(Attachment attachment) throws IOException {
@@ -363,10 +363,8 @@ public final class DeviceAttacher {
         }
         proxy(directory).reconnect(moved);
       }
-      if (Files.exists(recordFile(directory))) {
-        writeRecord(directory, moved);
-      }
-      if (isServed && stack(moved).has(DeviceStack.Flag.DIRECT)) {
+      new AttachmentRecordFile(directory).replace(moved);
+      if (isServed && stack(moved).state().direct()) {
         var _ = services.request(moved, NbdControlRequest.Operation.DISCONNECT);
         stack(moved).reconnect();
       }
@@ -471,13 +469,7 @@ public final class DeviceAttacher {
     if (attachment.filter(it -> it.source().hasHolder()).isPresent()) {
       releaseOrDefer(directory, attachment.get());
     }
-    if (Files.exists(directory)) {
-      for (var file : children(directory)) {
-        Files.deleteIfExists(file);
-      }
-      Files.delete(directory);
-    }
-    Files.deleteIfExists(recordFile(directory));
+    new AttachmentRecordFile(directory).delete();
   }
 
   /// An unreachable server must not prevent a detach. One on this host sees that the record is
@@ -494,7 +486,7 @@ public final class DeviceAttacher {
       if (attachment.isRemote() && e instanceof StorageException.Unavailable) {
         var draft =
             Files.write(
-                Files.createDirectories(directory).resolve("record"),
+                Files.createDirectories(directory).resolve("release"),
                 Json.write(new PendingRelease(attachment, services.namespace())));
         Files.move(draft, unreleasedFile(attachment), StandardCopyOption.ATOMIC_MOVE);
         services.startDaemon();
@@ -569,17 +561,11 @@ public final class DeviceAttacher {
   /// Excludes other sequences of calls for this attachment, such as attaching, checking and
   /// mounting. Not reentrant.
   public Closeable lockSequence(String id) throws IOException {
-    return LockFile.acquire(lockFile("sequence-", directory(id)));
+    return new AttachmentRecordFile(directory(id)).lock("sequence-");
   }
 
-  private Closeable lock(Path directory) throws IOException {
-    return LockFile.acquire(lockFile("", directory));
-  }
-
-  /// Attachments share a fixed number of lock files, so that none has to be deleted.
-  private Path lockFile(String prefix, Path directory) throws IOException {
-    var locks = Files.createDirectories(root.resolveSibling(root.getFileName() + ".locks"));
-    return locks.resolve(prefix + String.valueOf(directory.getFileName()).substring(0, 3));
+  private static Closeable lock(Path directory) throws IOException {
+    return new AttachmentRecordFile(directory).lock("");
   }
 
   private Path create(Path directory, Attachment attachment) throws IOException {
@@ -607,14 +593,20 @@ public final class DeviceAttacher {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     Files.writeString(directory.resolve(NAMESPACE), services.namespace());
-    writeRecord(directory, attachment);
+    new AttachmentRecordFile(directory).create(attachment, needsLegacyRecord(attachment));
     services.acquire(attachment, recordFile(directory));
   }
 
-  private static void writeRecord(Path directory, Attachment attachment) throws IOException {
-    var file = Files.write(directory.resolve("record"), Json.write(attachment));
-    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(TrustedDirectory.READABLE));
-    Files.move(file, recordFile(directory), StandardCopyOption.ATOMIC_MOVE);
+  /// Whether a process of release 0.3.0 may be running, which would then fail to list any
+  /// attachment. Plug-ins and agents are known only by their records, so a host keeps that format
+  /// until it has no attachments.
+  private boolean needsLegacyRecord(Attachment attachment) throws IOException {
+    for (var other : records(it -> !it.isUnreadable())) {
+      if (new AttachmentRecordFile(directory(other.id())).isLegacy()) {
+        return true;
+      }
+    }
+    return services.runsPreviousRelease(attachment);
   }
 
   private Optional<Path> deviceOf(Path directory) throws IOException {
@@ -646,7 +638,7 @@ public final class DeviceAttacher {
   }
 
   private static Path recordFile(Path directory) {
-    return Path.of(directory + RECORD);
+    return new AttachmentRecordFile(directory).path();
   }
 
   private static Attachment record(Path directory) throws IOException {
@@ -656,24 +648,11 @@ public final class DeviceAttacher {
 
   private static Optional<Attachment> read(Path file) {
     try {
-      return read(file, Attachment.class)
+      return AttachmentRecordFile.read(file, Attachment.class)
           .map(it -> it.source().isOfRelease020() ? it.unsupported(recordName(file)) : it);
     } catch (IOException _) {
       // The daemon and the doctor report the reason.
       return Optional.of(Attachment.unreadable(recordName(file), file));
-    }
-  }
-
-  private static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
-    try {
-      if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
-        throw new StorageException.Damaged("it is not a regular file");
-      }
-      // An attachment outlives an upgrade, and so does the daemon.
-      return Optional.of(
-          JsonRecordMapper.fromTreeOfAnyRelease(Json.read(Files.readAllBytes(file)), type));
-    } catch (NoSuchFileException _) {
-      return Optional.empty();
     }
   }
 

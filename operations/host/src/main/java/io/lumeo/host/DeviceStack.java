@@ -4,8 +4,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.host.kernel.KernelDevices;
+import io.lumeo.host.records.AttachmentRecordFile;
+import io.lumeo.host.records.StackState;
+import io.lumeo.host.records.StackState.Link;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.LocalNbdExport;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +17,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// The layers that present one volume as a block device: a [VolumeProxy] unless the kernel connects
@@ -26,46 +31,21 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   private static final System.Logger LOG = System.getLogger(DeviceStack.class.getName());
   private static final BoundedProbes SERVER_CALLS = new BoundedProbes(Duration.ofSeconds(3));
 
-  /// A fact that is stored as an empty file, because a running 0.2.0 would reject another field in
-  /// the record.
-  enum Flag {
-    /// The kernel connects to the server, without a proxy.
-    DIRECT("direct"),
-    /// dm-crypt decrypts.
-    DM_CRYPT("dm-crypt"),
-    /// The kernel has been told to remove the transport at its last close.
-    RELEASING("watched"),
-    /// Its I/O has been failed on purpose.
-    ABORTED("aborted"),
-    /// Its proxy is being restarted, and the transport is not connected to that yet.
-    RESUMING("resuming");
-
-    private final String file;
-
-    Flag(String file) {
-      this.file = file;
-    }
-
-    boolean isSetIn(Path directory) {
-      return Files.exists(directory.resolve(file));
-    }
+  /// The current state. An abort may change it at any time.
+  StackState state() {
+    return new AttachmentRecordFile(directory).stack();
   }
 
-  boolean has(Flag flag) {
-    return flag.isSetIn(directory);
-  }
-
-  /// The device for its users. Needs no privileges, without which an incomplete dm-crypt stack
-  /// shows its transport.
+  /// The device for its users. Needs no privileges.
   ///
   /// @param devices from [KernelDevices#byBackend]
   Optional<Path> top(Map<String, Path> devices) {
     return Optional.ofNullable(devices.get(cryptName()))
-        .or(() -> transport(devices).filter(_ -> !has(Flag.DM_CRYPT)));
+        .or(() -> transport(devices).filter(_ -> !state().dmCrypt()));
   }
 
   Optional<Path> transport(Map<String, Path> devices) {
-    return Stream.of(directory, directory.resolve(Flag.DIRECT.file), proxy().file())
+    return Stream.of(directory, directBackend(), proxy().file())
         .map(backend -> devices.get(backend.toString()))
         .filter(Objects::nonNull)
         .findFirst();
@@ -77,26 +57,27 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     boolean hasNbd = host.kernel.enableNbd();
     var decryption = attachment.decryption();
     // The kernel finds no partitions on a mapped device.
-    if (decryption != null
-        && attachment.purpose() != Attachment.Purpose.DEVICE
-        && decryption.range() == null
-        && !source.readOnly()
-        && host.kernel.enableCrypt()) {
-      set(Flag.DM_CRYPT);
-    }
+    boolean dmCrypt =
+        decryption != null
+            && attachment.purpose() != Attachment.Purpose.DEVICE
+            && decryption.range() == null
+            && !source.readOnly()
+            && host.kernel.enableCrypt();
+    boolean direct =
+        hasNbd
+            && serverExport().isPresent()
+            && !attachment.hasOverlay()
+            && (dmCrypt || !attachment.decrypts());
+    update(state -> state.withLayers(direct, dmCrypt));
     if (!hasNbd) {
       proxy().startFuse(attachment);
-    } else if (serverExport().isEmpty()
-        || attachment.hasOverlay()
-        || (attachment.decrypts() && !has(Flag.DM_CRYPT))) {
+    } else if (!direct) {
       proxy().startNbd(attachment);
-    } else {
-      set(Flag.DIRECT);
     }
     if (attachment.hasOverlay()) {
       replayJournal(connect(hasNbd, false, false));
     }
-    if (!has(Flag.DM_CRYPT)) {
+    if (!dmCrypt) {
       return connect(hasNbd, source.readOnly(), attachment.purpose() == Attachment.Purpose.DEVICE);
     }
     // The transport is made only when the header is written, so that it caches no older one.
@@ -116,33 +97,33 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Makes the top show the size of a volume that has grown.
   void grow(long volumeBytes, long plaintextBytes) throws IOException {
     var transport = transport().orElseThrow(this::gone);
-    long transportBytes = has(Flag.DM_CRYPT) ? volumeBytes : plaintextBytes;
+    long transportBytes = state().dmCrypt() ? volumeBytes : plaintextBytes;
     if (KernelDevices.isLoop(transport)) {
       proxy().resize(attachment, transportBytes);
       host.await(
           () -> Files.size(proxy().file()) >= transportBytes); // FUSE caches the size for a second
       host.kernel.grow(transport, transportName());
     } else {
-      if (!has(Flag.DIRECT)) {
+      if (!isDirect()) {
         proxy().kill(); // the size of QEMU's export is fixed
         resume();
       }
       host.kernel.growNbd(transport, export(), transportName());
     }
-    if (has(Flag.DM_CRYPT)) {
+    if (state().dmCrypt()) {
       host.kernel.grow(crypt().orElseThrow(this::gone), cryptName());
     }
   }
 
   /// Makes the top disappear at its last close. The daemon then removes the other layers.
   void removeOnClose(Path top) throws IOException {
-    if (has(Flag.DM_CRYPT)) {
+    if (state().dmCrypt()) {
       host.kernel.removeOnClose(top, cryptName());
-    } else if (has(Flag.ABORTED) && KernelDevices.isNbd(top)) {
+    } else if (state().isAborted() && KernelDevices.isNbd(top)) {
       disconnect(top);
     } else {
       host.kernel.removeOnClose(top, transportName());
-      set(Flag.RELEASING);
+      update(state -> state.withReleasing(true));
     }
   }
 
@@ -162,13 +143,11 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
       }
     }
     var transport = transport().orElse(null);
-    if (transport != null
-        && has(Flag.DIRECT)
-        && attachment.purpose() == Attachment.Purpose.DEVICE) {
+    if (transport != null && isDirect() && attachment.purpose() == Attachment.Purpose.DEVICE) {
       flush(transport);
     }
     if (transport != null && !release(transport)) {
-      set(Flag.RELEASING);
+      update(state -> state.withReleasing(true));
       throw stillOpen(transport);
     }
   }
@@ -176,10 +155,17 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Fails all pending and future I/O.
   void abort() throws IOException {
     var transport = transport();
-    if (transport.isPresent()) {
-      set(Flag.ABORTED); // first, or the daemon would reconnect it
+    // A full /run must not keep the I/O from being failed.
+    try (Closeable _ = () -> failIo(transport)) {
+      if (transport.isPresent()) {
+        update(
+            state -> state.transitionTo(Link.ABORTED)); // first, or the daemon would reconnect it
+      }
     }
-    if (transport.isPresent() && has(Flag.DIRECT) && attachment.source().hasHolder()) {
+  }
+
+  private void failIo(Optional<Path> transport) throws IOException {
+    if (transport.isPresent() && isDirect() && attachment.source().hasHolder()) {
       var _ = SERVER_CALLS.ask(attachment, this::closeAtServer);
     }
     if (transport.filter(KernelDevices::isNbd).isPresent()) {
@@ -190,13 +176,13 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
 
   boolean hasLostProxy() throws IOException {
     return !attachment.isOwnDevice()
-        && !has(Flag.DIRECT)
-        && (has(Flag.RESUMING) || !proxy().isRunning());
+        && !isDirect()
+        && (state().link() == Link.RESUMING || !proxy().isRunning());
   }
 
   /// Whether it survives its proxy. A FUSE file does not.
   boolean canResume() throws IOException {
-    return !has(Flag.ABORTED)
+    return !state().isAborted()
         && !attachment.isUnreadable()
         && transport().filter(KernelDevices::isNbd).isPresent();
   }
@@ -204,24 +190,24 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Restarts a dead proxy. Returns false if the device is lost.
   boolean resume() throws IOException {
     if (hasLostProxy() && canResume()) {
-      set(Flag.RESUMING);
+      update(state -> state.transitionTo(Link.RESUMING));
       proxy().kill(); // an interrupted start may have left one without an export
       proxy().startNbd(attachment);
       host.kernel.reconnect(transport().orElseThrow(this::gone), export(), transportName());
-      Files.delete(directory.resolve(Flag.RESUMING.file));
+      update(state -> state.transitionTo(Link.CONNECTED));
     }
-    return !has(Flag.ABORTED) && !hasLostProxy();
+    return !state().isAborted() && !hasLostProxy();
   }
 
   /// Offers a direct attachment a new connection, which the kernel takes only if its own is dead.
   /// Takes no lock, because the holder of one may be waiting for I/O.
   void reconnect() throws IOException {
-    var transport = has(Flag.DIRECT) ? transport().orElse(null) : null;
-    if (transport != null && !has(Flag.ABORTED) && !attachment.isUnreadable()) {
+    var transport = isDirect() ? transport().orElse(null) : null;
+    if (transport != null && !state().isAborted() && !attachment.isUnreadable()) {
       host.kernel.reconnect(transport, export(), transportName());
     }
     // An abort may have been interrupted, or overtaken by the new connection.
-    if (transport != null && has(Flag.ABORTED)) {
+    if (transport != null && state().isAborted()) {
       disconnect(transport);
     }
   }
@@ -247,9 +233,9 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Removes the transport, or returns false if a program keeps it open.
   private boolean release(Path device) throws IOException {
     try (var _ = host.kernel.pin(device)) {
-      if (has(Flag.ABORTED) && KernelDevices.isNbd(device)) {
+      if (state().isAborted() && KernelDevices.isNbd(device)) {
         disconnect(device); // the abort may have been interrupted
-      } else if (transport().isPresent() && !has(Flag.RELEASING)) {
+      } else if (transport().isPresent() && !state().releasing()) {
         host.kernel.removeOnClose(device, transportName());
       }
     }
@@ -260,7 +246,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// a fenced device attached.
   private void flush(Path transport) {
     try {
-      if (!has(Flag.ABORTED) && attachment.source().serverProblem().isEmpty()) {
+      if (!state().isAborted() && attachment.source().serverProblem().isEmpty()) {
         host.kernel.flush(transport);
       }
     } catch (IOException e) {
@@ -296,8 +282,8 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     }
   }
 
-  private LocalNbdExport export() {
-    return has(Flag.DIRECT)
+  private LocalNbdExport export() throws IOException {
+    return isDirect()
         ? serverExport().orElseThrow()
         : new LocalNbdExport(proxy().socket(), "", null);
   }
@@ -311,11 +297,24 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   }
 
   private Optional<Path> crypt() throws IOException {
-    return has(Flag.DM_CRYPT) ? top(host.kernel.byBackend()) : Optional.empty();
+    return attachment.decrypts() || attachment.isUnreadable()
+        ? Optional.ofNullable(host.kernel.byBackend().get(cryptName()))
+        : Optional.empty();
   }
 
-  private String transportName() {
-    return (has(Flag.DIRECT) ? directory.resolve(Flag.DIRECT.file) : directory).toString();
+  /// Only the kernel knows this of an attachment whose record is unreadable.
+  private boolean isDirect() throws IOException {
+    return attachment.isUnreadable()
+        ? host.kernel.byBackend().containsKey(directBackend().toString())
+        : state().direct();
+  }
+
+  private String transportName() throws IOException {
+    return (isDirect() ? directBackend() : directory).toString();
+  }
+
+  private Path directBackend() {
+    return directory.resolve("direct");
   }
 
   private String cryptName() {
@@ -326,8 +325,8 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     return host.proxy(directory);
   }
 
-  private void set(Flag flag) throws IOException {
-    Files.writeString(directory.resolve(flag.file), "");
+  private void update(UnaryOperator<StackState> change) throws IOException {
+    new AttachmentRecordFile(directory).update(change);
   }
 
   private StorageException gone() {

@@ -4,6 +4,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
+import io.lumeo.host.records.LockFile;
 import io.lumeo.problem.Problem;
 import java.io.Closeable;
 import java.io.IOException;
@@ -98,6 +99,11 @@ public final class HostDaemon {
       return Files.exists(heartbeat)
           && LockFile.isHeld(lock)
           && isOlder(heartbeat, HEARTBEAT_TIMEOUT, now);
+    }
+
+    /// Whether a daemon of 0.3.0 is in charge.
+    boolean hasDaemonWithoutHeartbeat() throws IOException {
+      return Files.exists(lock) && Files.notExists(heartbeat) && LockFile.isHeld(lock);
     }
 
     /// The clock may have been set back.

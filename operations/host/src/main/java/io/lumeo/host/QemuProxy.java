@@ -7,6 +7,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.MountTable;
+import io.lumeo.host.records.AttachmentRecordFile;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -58,7 +59,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
   }
 
   boolean decrypts(Attachment attachment) {
-    return attachment.decrypts() && !DeviceStack.Flag.DM_CRYPT.isSetIn(directory);
+    return attachment.decrypts() && !new AttachmentRecordFile(directory).stack().dmCrypt();
   }
 
   private String exportedNode(Attachment attachment) {

@@ -9,6 +9,9 @@ public final class StorageDirectories {
   /// The name of the NBD socket in the directory of a pool, cluster or gateway.
   public static final String NBD_SOCKET = "nbd.sock";
 
+  /// The file in which a running server announces itself.
+  public static final String SERVER_FILE = "server.json";
+
   private StorageDirectories() {}
 
   /// Whether there is a pool in a directory, or the remains of one.

@@ -44,6 +44,7 @@ class AttachmentSupervisorTest {
       for (int step = 0; step < 10; step++) {
         host.stepsUntilFault = random.nextInt(16);
         host.faultKills = random.nextBoolean();
+        host.runsPreviousRelease = random.nextInt(4) == 0;
         host.isReachable = random.nextInt(6) > 0;
         act(random, VOLUMES.get(random.nextInt(VOLUMES.size())));
       }
@@ -132,6 +133,54 @@ class AttachmentSupervisorTest {
     VOLUMES.forEach(host::unmount);
     supervisor.tick();
     assertThat(host.attacher.root()).isEmptyDirectory();
+  }
+
+  /// The files are those that release 0.3.0 writes for a direct mount.
+  @Test
+  void mountOfThePreviousReleaseIsServedAndKeepsItsFormat() throws IOException {
+    host.isLocal = true;
+    host.runsPreviousRelease = true;
+    host.mount("a");
+    host.runsPreviousRelease = false;
+    var claim = host.holders.iterator().next();
+    var recorded =
+        """
+        {"id":"a","name":"a","snapshot":null,"directory":null,"owner":null,"purpose":"mount",\
+        "source":{"address":"nbd+unix:///a?socket=/nbd.sock","readOnly":false,"generation":null,\
+        "claim":"%s","remote":null}}\
+        """
+            .formatted(claim);
+    assertThat(recordOf("a")).hasContent(recorded);
+    assertThat(filesOf("a")).containsOnly("namespace", "direct", "watched");
+
+    host.restartServer();
+    tickFor(Duration.ofSeconds(5));
+    assertThat(host.find("a").orElseThrow().isConnected).isTrue();
+    assertThat(host.proxies).isEmpty();
+
+    host.attacher.abort("a");
+    assertThat(recordOf("a")).hasContent(recorded);
+    assertThat(filesOf("a")).contains("aborted");
+  }
+
+  @Test
+  void hostKeepsThePreviousFormatUntilItHasNoAttachments() throws IOException {
+    host.isLocal = true;
+    host.runsPreviousRelease = true;
+    host.mount("a");
+    host.runsPreviousRelease = false;
+    host.mount("b");
+    assertThat(filesOf("b")).contains("direct");
+
+    VOLUMES.forEach(host::unmount);
+    supervisor.tick();
+    host.mount("c");
+    assertThat(filesOf("c")).containsOnly("namespace");
+    assertThat(recordOf("c")).content().contains("\"direct\":true");
+  }
+
+  private List<String> filesOf(String id) {
+    return List.of(host.attacher.directory(id).toFile().list());
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.lumeo.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.UnixSockets;
+import io.lumeo.host.records.LockFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,21 @@ class HostDaemonTest {
     daemon(timeout -> !waits.add(timeout)).runOnDemand();
 
     assertThat(waits.stream().reduce(Duration.ZERO, Duration::plus)).hasSeconds(10);
+  }
+
+  @Test
+  void daemonOfThePreviousReleaseIsKnownByItsMissingHeartbeat() throws Exception {
+    var files = HostDaemon.DaemonFiles.in(directory, "own");
+    assertThat(files.hasDaemonWithoutHeartbeat()).isFalse();
+    try (var _ = LockFile.acquire(files.lock())) {
+      assertThat(files.hasDaemonWithoutHeartbeat()).isTrue();
+    }
+
+    daemon(_ -> true).runOnDemand();
+
+    try (var _ = LockFile.acquire(files.lock())) {
+      assertThat(files.hasDaemonWithoutHeartbeat()).isFalse();
+    }
   }
 
   @Test

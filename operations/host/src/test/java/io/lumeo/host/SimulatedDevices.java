@@ -41,6 +41,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     boolean isConnected = true;
     boolean isAborted;
     boolean isDirect;
+    String backend = "";
 
     Device(Path path) {
       this.path = path;
@@ -61,6 +62,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   boolean hasNbd = true;
   boolean isLocal;
   boolean isEncrypted;
+  boolean runsPreviousRelease;
   boolean isReachable = true;
   boolean isGranted = true;
   boolean canFreeze = true;
@@ -205,7 +207,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     var all = new HashMap<String, Path>();
     devices.forEach((directory, device) ->
         all.put(
-            (KernelDevices.isNbd(device.path) ? directory : proxy(directory).file()).toString(),
+            KernelDevices.isNbd(device.path) ? device.backend : proxy(directory).file().toString(),
             device.path));
     mapped.forEach((name, device) -> all.put(name, device.path));
     return all;
@@ -219,6 +221,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public Path createNbd(LocalNbdExport export, String name, boolean readOnly) throws IOException {
     var path = create("/dev/nbd", directoryOf(name));
+    device(path).backend = name;
     device(path).isDirect = !export.name().isEmpty();
     assertThat(proxies.contains(directoryOf(name)))
         .as("has a proxy")
@@ -293,6 +296,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public void disconnect(Path path, String name) throws IOException {
     step();
+    assertThat(name).isEqualTo(device(path).backend);
     device(path).isAborted = true;
     device(path).isRemovedOnClose = true;
     removeClosed();
@@ -377,6 +381,11 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public void startDaemon() {
     daemonStarts++;
+  }
+
+  @Override
+  public boolean runsPreviousRelease(Attachment attachment) {
+    return runsPreviousRelease;
   }
 
   @Override

@@ -55,7 +55,7 @@ public record RunningServerInfo(
   /// The field with the device and inode of the directory. A path would differ in a container.
   private static final String DIRECTORY_INODE = "directoryInode";
 
-  private static final String FILE = "server.json";
+  private static final String FILE = StorageDirectories.SERVER_FILE;
   private static final int MAX_BYTES = 1 << 16;
 
   /// Finds the running server of a directory. Ignores the file of a killed server, whose port is

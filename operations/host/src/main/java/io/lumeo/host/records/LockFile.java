@@ -1,4 +1,4 @@
-package io.lumeo.host;
+package io.lumeo.host.records;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
@@ -9,21 +9,21 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// An exclusive `flock(2)`, which also excludes the other threads of this process.
-record LockFile(int descriptor) implements Closeable {
+public record LockFile(int descriptor) implements Closeable {
   private static final int LOCK_SH = 1;
 
   /// Waits for the lock. Creates the file if necessary.
-  static LockFile acquire(Path file) throws IOException {
+  public static LockFile acquire(Path file) throws IOException {
     return lock(file, LinuxSyscalls.LOCK_EX).orElseThrow();
   }
 
   /// Empty if the lock is held.
-  static Optional<LockFile> tryAcquire(Path file) throws IOException {
+  public static Optional<LockFile> tryAcquire(Path file) throws IOException {
     return lock(file, LinuxSyscalls.LOCK_EX | LinuxSyscalls.LOCK_NB);
   }
 
   /// Takes a shared lock for a moment, so that two callers do not mistake each other for a holder.
-  static boolean isHeld(Path file) throws IOException {
+  public static boolean isHeld(Path file) throws IOException {
     try (var lock = lock(file, LOCK_SH | LinuxSyscalls.LOCK_NB).orElse(null)) {
       return lock == null;
     }
