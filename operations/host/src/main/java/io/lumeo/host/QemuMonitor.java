@@ -21,11 +21,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// A client of the QEMU Machine Protocol (QMP). Not thread-safe.
 final class QemuMonitor implements Closeable {
   private final SocketChannel channel;
   private final BufferedReader replies;
+
+  /// The event may precede the reply to the command that has started the job.
+  private volatile boolean isJobConcluded;
+
+  private interface Exchange {
+    void run() throws IOException;
+  }
 
   private QemuMonitor(SocketChannel channel) {
     this.channel = channel;
@@ -45,32 +53,19 @@ final class QemuMonitor implements Closeable {
 
   /// Connects and disconnects.
   ///
-  /// @throws IOException if QEMU does not complete the handshake in time
+  /// @throws StorageException.Unavailable if QEMU does not complete the handshake in time
   static void probe(Path socket, Duration timeout) throws IOException {
-    var task =
-        new FutureTask<>(() -> {
-          connect(socket).close();
-          return true;
-        });
-    Thread.ofPlatform().daemon().start(task);
-    try {
-      task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new StorageException.Unavailable(
-          "QEMU does not answer on %s; try again".formatted(socket), e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for QEMU");
-    } finally {
-      task.cancel(true); // closes the socket
-    }
+    within(
+        timeout,
+        "QEMU does not answer on %s; try again".formatted(socket),
+        () -> connect(socket).close());
   }
 
   /// Runs a command and returns its result, skipping the greeting and events.
   Object execute(String command, Map<String, ?> arguments) throws IOException {
     channel.write(ByteBuffer.wrap(Json.write(Map.of("execute", command, "arguments", arguments))));
-    for (String line; (line = replies.readLine()) != null; ) {
-      var reply = Json.readOutput("QEMU", line);
+    while (true) {
+      var reply = readMessage(command);
       var result = Json.at(reply, "return");
       if (result != null) {
         return result;
@@ -79,7 +74,6 @@ final class QemuMonitor implements Closeable {
         throw new StorageException.Unavailable("QEMU rejected %s: %s".formatted(command, reason));
       }
     }
-    throw new EOFException("QEMU exited during " + command);
   }
 
   /// The size of a block node.
@@ -93,13 +87,24 @@ final class QemuMonitor implements Closeable {
     throw new StorageException.Unavailable("QEMU has no block node " + node);
   }
 
-  /// Formats an image with `blockdev-create`, and waits for that job.
-  void create(Map<String, ?> options) throws IOException {
+  /// Formats an image with `blockdev-create`, and waits for the event that ends that job.
+  ///
+  /// @throws StorageException.Unavailable if it fails, or after the timeout, which closes the
+  ///   monitor
+  void create(Map<String, ?> options, Duration timeout) throws IOException {
+    isJobConcluded = false;
     execute("blockdev-create", Map.of("job-id", "create", "options", options));
-    Object job;
-    do {
-      job = ((List<?>) execute("query-jobs", Map.of())).getFirst();
-    } while (!"concluded".equals(Json.at(job, "status")));
+    if (!isJobConcluded) {
+      within(
+          timeout,
+          "QEMU has not finished creating an image; check its storage",
+          () -> {
+            while (!isJobConcluded) {
+              var _ = readMessage("blockdev-create");
+            }
+          });
+    }
+    var job = ((List<?>) execute("query-jobs", Map.of())).getFirst();
     execute("job-dismiss", Map.of("id", "create"));
     if (Json.at(job, "error") instanceof String reason) {
       throw new StorageException.Unavailable("QEMU cannot create an image: " + reason);
@@ -109,5 +114,39 @@ final class QemuMonitor implements Closeable {
   @Override
   public void close() throws IOException {
     channel.close();
+  }
+
+  private @Nullable Object readMessage(String command) throws IOException {
+    var line = replies.readLine();
+    if (line == null) {
+      throw new EOFException("QEMU exited during " + command);
+    }
+    var message = Json.readOutput("QEMU", line);
+    if ("JOB_STATUS_CHANGE".equals(Json.at(message, "event"))
+        && "concluded".equals(Json.at(message, "data", "status"))) {
+      isJobConcluded = true;
+    }
+    return message;
+  }
+
+  /// A Unix socket has no timeouts, but interrupting its reader closes it.
+  private static void within(Duration timeout, String failure, Exchange exchange)
+      throws IOException {
+    var task =
+        new FutureTask<>(() -> {
+          exchange.run();
+          return true;
+        });
+    Thread.ofPlatform().daemon().start(task);
+    try {
+      task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new StorageException.Unavailable(failure, e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for QEMU");
+    } finally {
+      task.cancel(true);
+    }
   }
 }

@@ -34,6 +34,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
   private static final String OVERLAY_NODE = "overlay";
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration MONITOR_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration CREATE_TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_LAUNCHES = 4;
   private static final Duration POLL = Duration.ofMillis(5);
 
@@ -190,7 +191,8 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
               "size",
               monitor.sizeBytes(CLIENT_NODE),
               "extended-l2",
-              true));
+              true),
+          CREATE_TIMEOUT);
     }
     return overlayOn(CLIENT_NODE);
   }
