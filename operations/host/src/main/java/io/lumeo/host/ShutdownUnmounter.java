@@ -16,7 +16,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 /// Releases all attachments at shutdown: after their users have stopped, and before their servers.
 ///
@@ -36,9 +35,10 @@ public final class ShutdownUnmounter {
   private static final String STOP_SCRIPT =
       ShellScripts.read(ShutdownUnmounter.class.getResourceAsStream("shutdown.sh"));
 
-  /// A line of `systemctl list-jobs`. The jobs that wait for this unit are not running.
-  private static final Pattern OTHER_STOP_JOB =
-      Pattern.compile("(?m)^ *\\d+ +(?!" + UNIT_PREFIX + ")\\S+ +stop +running");
+  /// Prints `Id=UNIT` for each unit that is stopping. Those that wait for this one are still
+  /// active. Unlike `busctl`, it works after the D-Bus daemon has stopped.
+  private static final List<String> STOPPING_UNITS =
+      List.of("systemctl", "show", "--state=deactivating", "--property=Id", "*");
 
   /// Other units have their own timeouts. systemd cuts the power after 30 minutes.
   private static final Duration USERS_TIMEOUT = Duration.ofMinutes(15);
@@ -169,14 +169,20 @@ public final class ShutdownUnmounter {
     }
   }
 
-  /// Looks twice, because no job runs for a moment between two that are ordered.
+  /// Looks twice, because no unit is stopping for a moment between two that are ordered.
   private static void awaitUsers() throws IOException {
     var retries = new RetryWindow(USERS_TIMEOUT, POLL);
     int idle = 0;
     do {
-      var jobs = TOOLS.run(SYSTEMD, List.of("systemctl", "list-jobs", "--full", "--no-legend"));
-      idle = OTHER_STOP_JOB.matcher(jobs.output()).find() ? 0 : idle + 1;
+      idle = namesOtherUnit(TOOLS.run(SYSTEMD, STOPPING_UNITS).output()) ? 0 : idle + 1;
     } while (idle < 2 && retries.awaitNextAttempt());
+  }
+
+  /// Whether the output of [#STOPPING_UNITS] has a unit other than those that call this class.
+  static boolean namesOtherUnit(String properties) {
+    return properties
+        .lines()
+        .anyMatch(it -> it.startsWith("Id=") && !it.startsWith("Id=" + UNIT_PREFIX));
   }
 
   /// Returns when the server has all cached data, or [#abortIfStalled] has given up and reported
