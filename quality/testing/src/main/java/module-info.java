@@ -12,6 +12,7 @@ module io.lumeo.testing {
   requires awaitility;
   requires java.xml;
   requires jdk.httpserver;
+  requires jdk.jfr;
 
   exports io.lumeo.testing;
   exports io.lumeo.testing.rig;

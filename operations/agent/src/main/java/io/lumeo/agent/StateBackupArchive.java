@@ -1,5 +1,7 @@
 package io.lumeo.agent;
 
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.DurableFiles;
 import io.lumeo.common.Sha256;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
@@ -9,6 +11,7 @@ import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseLocation;
+import java.io.BufferedOutputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.DigestOutputStream;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -69,61 +71,68 @@ public final class StateBackupArchive {
       Path main, Configuration configuration, SecretReader secrets, Path target)
       throws IOException {
     var directory = target.toAbsolutePath().getParent();
-    Files.createFile(
-        target, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     var copy = Files.createTempDirectory(directory, ".lumeo-state");
     try {
       var checksums = new TreeMap<String, String>();
-      try (var archive = new ZipOutputStream(Files.newOutputStream(target))) {
-        for (var source : new ConfigurationDirectory(main).read()) {
-          var name =
-              source.file().startsWith("conf.d/")
-                  ? CONFIGURATION + source.file()
-                  : CONFIGURATION + "lumeo.yaml";
-          add(
-              archive,
-              checksums,
-              name,
-              out -> out.write(source.text().getBytes(StandardCharsets.UTF_8)));
-        }
-        var state = configuration.stateLocation(secrets);
-        if (StateDatabase.exists(state)) {
-          var whole = copy.resolve(STATE);
-          try (var database = StateDatabase.openShared(state)) {
-            database.copyTo(whole);
-          }
-          add(archive, checksums, STATE, out -> Files.copy(whole, out));
-        }
-        for (var file : Agent.locationOf(configuration).files()) {
-          add(archive, checksums, RECORD + file.getFileName(), out -> Files.copy(file, out));
-        }
-        archive.putNextEntry(new ZipEntry(CHECKSUMS));
-        for (var checksum : checksums.entrySet()) {
-          archive.write(
-              "%s  %s\n"
-                  .formatted(checksum.getValue(), checksum.getKey())
-                  .getBytes(StandardCharsets.UTF_8));
-        }
-        archive.closeEntry();
-      }
+      DurableFiles.create(
+          target,
+          TrustedDirectory.PRIVATE,
+          out -> write(main, configuration, secrets, copy.resolve(STATE), out, checksums));
       return new Summary(target, checksums.size(), Files.size(target), List.of());
-    } catch (IOException | RuntimeException e) {
-      Files.deleteIfExists(target);
-      throw e;
     } finally {
-      Files.deleteIfExists(copy.resolve(STATE));
-      Files.delete(copy);
+      DurableFiles.deleteRecursively(copy);
     }
   }
 
-  /// Writes the content of an entry.
-  @FunctionalInterface
-  private interface Content {
-    void writeTo(OutputStream out) throws IOException;
+  /// @param whole where to keep a copy of the database meanwhile
+  /// @param checksums receives that of each entry
+  private static void write(
+      Path main,
+      Configuration configuration,
+      SecretReader secrets,
+      Path whole,
+      OutputStream zip,
+      Map<String, String> checksums)
+      throws IOException {
+    try (var archive = new ZipOutputStream(new BufferedOutputStream(zip))) {
+      for (var source : new ConfigurationDirectory(main).read()) {
+        var name =
+            source.file().startsWith("conf.d/")
+                ? CONFIGURATION + source.file()
+                : CONFIGURATION + "lumeo.yaml";
+        add(
+            archive,
+            checksums,
+            name,
+            out -> out.write(source.text().getBytes(StandardCharsets.UTF_8)));
+      }
+      var state = configuration.stateLocation(secrets);
+      if (StateDatabase.exists(state)) {
+
+        try (var database = StateDatabase.openShared(state)) {
+          database.copyTo(whole);
+        }
+        add(archive, checksums, STATE, out -> Files.copy(whole, out));
+      }
+      for (var file : Agent.locationOf(configuration).files()) {
+        add(archive, checksums, RECORD + file.getFileName(), out -> Files.copy(file, out));
+      }
+      archive.putNextEntry(new ZipEntry(CHECKSUMS));
+      for (var checksum : checksums.entrySet()) {
+        archive.write(
+            "%s  %s\n"
+                .formatted(checksum.getValue(), checksum.getKey())
+                .getBytes(StandardCharsets.UTF_8));
+      }
+      archive.closeEntry();
+    }
   }
 
   private static void add(
-      ZipOutputStream archive, Map<String, String> checksums, String name, Content content)
+      ZipOutputStream archive,
+      Map<String, String> checksums,
+      String name,
+      DurableFiles.Content content)
       throws IOException {
     archive.putNextEntry(new ZipEntry(name));
     var digest = Sha256.newDigest();
@@ -275,7 +284,7 @@ public final class StateBackupArchive {
     if (!checked.sources().isEmpty()) {
       if (Files.exists(main)) {
         var old = main.resolveSibling(main.getFileName() + suffix);
-        Files.copy(main, old, StandardCopyOption.COPY_ATTRIBUTES);
+        DurableFiles.sync(Files.copy(main, old, StandardCopyOption.COPY_ATTRIBUTES));
         aside.add(old);
       }
       new ConfigurationDirectory(main).replace(checked.sources());
@@ -298,17 +307,16 @@ public final class StateBackupArchive {
   private static void putAside(Path file, String suffix, List<Path> aside) throws IOException {
     if (Files.exists(file)) {
       aside.add(Files.move(file, file.resolveSibling(file.getFileName() + suffix)));
+      DurableFiles.syncParentDirectory(file);
     }
   }
 
   private static long extract(Path archive, ZipFile zip, String name, Path file)
       throws IOException {
     Files.createDirectories(file.toAbsolutePath().getParent());
-    Files.createFile(
-        file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    try (var content = open(archive, zip, name);
-        var out = Files.newOutputStream(file)) {
-      return content.transferTo(out);
+    try (var content = open(archive, zip, name)) {
+      DurableFiles.create(file, TrustedDirectory.PRIVATE, content::transferTo);
     }
+    return Files.size(file);
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.state;
 
+import io.lumeo.common.DurableFiles;
 import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.io.IOException;
@@ -373,7 +374,7 @@ public final class StateDatabase implements AutoCloseable {
               Files.move(Path.of(file + suffix), Path.of(backup + suffix));
             }
           }
-          Files.move(copy, file);
+          DurableFiles.rename(copy, file);
         }
       }
       case PostgresDatabase there -> {

@@ -4,9 +4,11 @@ import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
+import io.lumeo.common.DurableFiles;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.monitoring.ReportService;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,7 +74,9 @@ final class ReportCommand implements Callable<Integer> {
 
   private void write(String text) throws IOException {
     if (target != null) {
-      Files.writeString(target, text);
+      DurableFiles.export(
+          Files.isRegularFile(target) ? target.toRealPath() : target, // a link stays
+          out -> out.write(text.getBytes(StandardCharsets.UTF_8)));
     }
     session.console().print(target == null ? text : "written to %s%n".formatted(target));
   }

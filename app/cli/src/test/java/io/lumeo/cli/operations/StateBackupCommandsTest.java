@@ -13,6 +13,7 @@ import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.rig.PostgresServer;
+import io.lumeo.testing.rig.SyncRecorder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,6 +81,24 @@ class StateBackupCommandsTest {
   private List<Object> reasons() throws IOException {
     return ((List<?>) lumeo.json("audit list"))
         .stream().<Object>map(item -> ((Map<?, ?>) item).get("reason")).toList();
+  }
+
+  @Test
+  void backupAndRestoreAreDurableWhenTheyReturn() throws IOException {
+    note("before");
+    var backups = Files.createDirectory(directory.resolve("backups"));
+    var file = backups.resolve("state.zip");
+
+    var byBackup = SyncRecorder.during(backups, () -> lumeo.ok("state backup " + file));
+    var byRestore = SyncRecorder.during(directory, () -> lumeo.ok("state restore --yes " + file));
+
+    assertThat(byBackup).hasSize(2).endsWith(backups);
+    assertThat(byBackup.getFirst())
+        .as("synced before it gets its name")
+        .isNotEqualTo(file)
+        .hasParentRaw(backups);
+    assertThat(backups.toFile().list()).containsExactly("state.zip");
+    assertThat(byRestore).contains(directory.resolve("state"), directory.resolve("log"));
   }
 
   @Test

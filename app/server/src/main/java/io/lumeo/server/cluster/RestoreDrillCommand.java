@@ -98,7 +98,7 @@ public final class RestoreDrillCommand implements Callable<Integer> {
   }
 
   private void write(Path file, String end) throws IOException {
-    DurableFiles.write(file, (text + end).getBytes(StandardCharsets.UTF_8));
+    DurableFiles.export(file, out -> out.write((text + end).getBytes(StandardCharsets.UTF_8)));
   }
 
   private static String seconds(Duration time) {

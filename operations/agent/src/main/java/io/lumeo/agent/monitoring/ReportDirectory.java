@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 
 /// The directory of generated reports: `reports` in the state directory, readable by owner and
 /// group.
@@ -19,18 +18,8 @@ record ReportDirectory(Path directory) {
   Path write(PolicyRunKey run, ReportSettings.Format format, String text) throws IOException {
     Files.createDirectories(directory);
     var file = directory.resolve(name(run, format));
-    var next =
-        Files.createTempFile(
-            directory,
-            ".",
-            ".new",
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
-    try {
-      DurableFiles.write(next, text.getBytes(StandardCharsets.UTF_8));
-      DurableFiles.rename(next, file);
-    } finally {
-      Files.deleteIfExists(next);
-    }
+    DurableFiles.replace(
+        file, "rw-r-----", out -> out.write(text.getBytes(StandardCharsets.UTF_8)));
     return file;
   }
 

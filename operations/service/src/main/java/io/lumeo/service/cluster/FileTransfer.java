@@ -6,6 +6,7 @@ import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.common.DurableFiles;
 import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.StopSignal;
 import java.io.Closeable;
@@ -14,20 +15,14 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
-import java.util.UUID;
 
 /// Transfers one file between this machine and a cluster. Until it is closed, Ctrl-C interrupts the
 /// creating thread so that it can clean up.
@@ -92,32 +87,11 @@ final class FileTransfer implements AutoCloseable {
     }
   }
 
-  /// Writes directly to a device or pipe. A file appears only when it is complete and durable, with
-  /// no more permissions than the file that it replaces.
   void download(FileVersion file, Path target) throws IOException {
-    if (Files.exists(target) && !Files.isRegularFile(target)) {
-      try (var out = Files.newOutputStream(target, StandardOpenOption.WRITE)) {
-        copy(file, out);
-      }
-      return;
-    }
-    var partial = target.resolveSibling(".lumeo-" + UUID.randomUUID() + ".part");
-    var mode =
-        Files.exists(target)
-            ? Files.getPosixFilePermissions(target)
-            : PosixFilePermissions.fromString("rw-rw-rw-");
-    var openOptions = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try {
-      try (var out =
-          FileChannel.open(partial, openOptions, PosixFilePermissions.asFileAttribute(mode))) {
-        copy(file, Channels.newOutputStream(out));
-        out.force(false);
-      }
-      Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.export(target, out -> copy(file, out));
     } catch (ClosedByInterruptException _) {
       throw new InterruptedIOException();
-    } finally {
-      Files.deleteIfExists(partial);
     }
   }
 

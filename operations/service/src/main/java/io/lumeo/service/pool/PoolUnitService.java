@@ -173,6 +173,7 @@ public final class PoolUnitService {
   private static void write(Path units, String name, String text) throws IOException {
     try (var directory = TrustedDirectory.open(units)) {
       directory.write(name, text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
+      directory.flush();
     }
   }
 

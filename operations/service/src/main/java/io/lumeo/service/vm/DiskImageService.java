@@ -177,6 +177,7 @@ public record DiskImageService(LocalServiceContext context) {
         }
         requireAbsent(path);
         directory.rename(partialName, String.valueOf(file.getFileName()));
+        directory.flush();
         return new ExportedImage(file.toString(), actualFormat, volume.sizeBytes(), dataBytes);
       } finally {
         if (!volume.isSnapshot()) {
