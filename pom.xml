@@ -31,6 +31,7 @@
     <module>net/nbd</module>
     <module>net/http</module>
     <module>net/grpc</module>
+    <module>net/certificates</module>
 
     <module>storage/model</module>
     <module>storage/copies</module>
@@ -547,6 +548,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>grpc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>certificates</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

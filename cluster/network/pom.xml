@@ -25,8 +25,8 @@
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
+      <groupId>io.lumeo</groupId>
+      <artifactId>certificates</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

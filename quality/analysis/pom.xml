@@ -99,6 +99,13 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>certificates</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>datanode</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

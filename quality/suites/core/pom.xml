@@ -86,6 +86,12 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>certificates</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>storage</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

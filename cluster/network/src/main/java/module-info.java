@@ -4,8 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cluster.network {
   requires transitive io.lumeo.cluster.protocol;
-  requires org.bouncycastle.pkix;
-  requires org.bouncycastle.provider;
+  requires transitive io.lumeo.certificates;
   requires io.lumeo.http;
   requires static transitive org.jspecify;
 

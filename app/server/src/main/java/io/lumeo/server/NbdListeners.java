@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.network.NbdServerNames;
+import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.configuration.settings.ListenAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;

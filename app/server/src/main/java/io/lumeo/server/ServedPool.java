@@ -5,9 +5,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.OperationCounters;
-import io.lumeo.cluster.network.NbdServerCredentials;
-import io.lumeo.cluster.network.NbdServerDirectory;
-import io.lumeo.cluster.network.NbdServerNames;
+import io.lumeo.certificates.NbdServerCredentials;
+import io.lumeo.certificates.NbdServerDirectory;
+import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.host.DeviceAttacher;
@@ -219,7 +219,9 @@ public final class ServedPool implements Closeable {
           new NbdServerCredentials(
               NbdServerDirectory.in(options.directory()),
               options.nbd().names(),
-              request -> NbdServerDirectory.in(options.directory()).issueServerCertificate(request),
+              (publicKey, hosts) ->
+                  NbdServerDirectory.in(options.directory())
+                      .issueServerCertificate(publicKey, hosts),
               InstantSource.system());
       tls = credentials;
     }

@@ -108,6 +108,7 @@ class LayersTest {
                       "thin")),
               entry("nbd", Set.of("block", "block.linux")),
               entry("grpc", Set.of()),
+              entry("certificates", Set.of("http", "block")),
               entry(
                   "plugins",
                   Set.of(
@@ -134,7 +135,9 @@ class LayersTest {
                       "cluster.protocol",
                       "storage",
                       "block")),
-              entry("cluster.network", Set.of("http", "cluster.protocol", "storage", "block")),
+              entry(
+                  "cluster.network",
+                  Set.of("certificates", "http", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.api",
                   Set.of(
@@ -161,6 +164,7 @@ class LayersTest {
               entry(
                   "cluster.node",
                   Set.of(
+                      "certificates",
                       "http",
                       "s3",
                       "cluster.backup",
@@ -209,6 +213,7 @@ class LayersTest {
               entry(
                   "service",
                   Set.of(
+                      "certificates",
                       "host",
                       "http",
                       "accounts",
@@ -326,6 +331,7 @@ class LayersTest {
               entry(
                   "server",
                   Set.of(
+                      "certificates",
                       "block.linux",
                       "host",
                       "policies",

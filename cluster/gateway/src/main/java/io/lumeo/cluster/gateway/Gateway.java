@@ -120,8 +120,8 @@ public final class Gateway implements RpcHandler {
   /// Asks the leader for a certificate. Must not be called on the loop.
   ///
   /// @throws IOException if there is no leader, or it is too old
-  public String requestCertificate(JoinRequest.IssueNbdServerCertificate request)
-      throws IOException {
+  public String requestCertificate(String publicKey, List<String> names) throws IOException {
+    var request = new JoinRequest.IssueNbdServerCertificate(publicKey, names);
     return GatewayFutures.await(context.onLoop(() -> context.callMaster(request))).certificate();
   }
 

@@ -1,5 +1,9 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.CertificateChecks;
+import io.lumeo.certificates.CertificateSigner;
+import io.lumeo.certificates.NbdCertificateAuthority;
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -74,7 +78,7 @@ public final class CertificateAuthority {
     var key =
         directory.read(
             CredentialsDirectory.CA_KEY,
-            text -> NodeCredentials.requireMatchingKey(PemCodec.privateKey(text), certificate));
+            text -> CertificateChecks.requireMatchingKey(PemCodec.privateKey(text), certificate));
     return new CertificateAuthority(certificate, key);
   }
 
@@ -164,7 +168,8 @@ public final class CertificateAuthority {
     var issued =
         signer()
             .signNode(
-                new CertificateSubject(node, clusterUuid(), holder.revocations()),
+                new CertificateSubject(node, clusterUuid(), holder.revocations()).principal(),
+                holder.revocations(),
                 publicKey,
                 now.plus(NODE_VALIDITY));
     return new JoinRequest.CertificateReply(

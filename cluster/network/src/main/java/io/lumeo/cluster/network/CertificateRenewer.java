@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.CertificateAuthorizer;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -68,9 +70,13 @@ public final class CertificateService implements RpcHandler {
         case JoinRequest.RenewCertificate renewal -> renew(from, renewal);
         case JoinRequest.RenewExpiredCertificate renewal -> renewExpired(from, renewal);
         case JoinRequest.IssueNbdServerCertificate server ->
-            issueForNbd(now -> ca.forNbd().issue(server, now));
+            issueForNbd(
+                now -> ca.forNbd().issueServerCertificate(server.publicKey(), server.names(), now));
         case JoinRequest.IssueNbdClientCertificate client ->
-            issueForNbd(now -> ca.forNbd().issue(client, now));
+            issueForNbd(now ->
+                ca.forNbd()
+                    .issueClientCertificate(
+                        client.publicKey(), client.client(), client.validFor(), now));
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(
@@ -145,8 +151,20 @@ public final class CertificateService implements RpcHandler {
     var now = loop.now();
     return authorizer
         .authorizeRenewal()
-        .thenCompose(
-            _ -> loop.runBlocking(() -> new JoinRequest.CertificateReply(signer.sign(now), null)));
+        .thenCompose(_ -> loop.runBlocking(() -> sign(signer, now)));
+  }
+
+  private static JoinRequest.CertificateReply sign(NbdSigner signer, Instant now)
+      throws IOException {
+    try {
+      return new JoinRequest.CertificateReply(signer.sign(now), null);
+    } catch (StorageException.Refused e) {
+      throw new ClusterException(
+          e instanceof StorageException.InvalidArgument
+              ? ClusterException.Code.INVALID
+              : ClusterException.Code.REFUSED,
+          String.valueOf(e.getMessage()));
+    }
   }
 
   private <T> CompletableFuture<T> failAfterDelay(ClusterException failure) {

@@ -1,10 +1,9 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.CertificateSerial;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
-import java.math.BigInteger;
-import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.regex.Pattern;
@@ -15,7 +14,6 @@ import javax.security.auth.x500.X500Principal;
 /// @param revocations see [io.lumeo.cluster.protocol.status.EnrolledPeer]; stored in the high bits
 ///   of the serial number
 record CertificateSubject(PeerIdentity peer, String cluster, int revocations) {
-  private static final int RANDOM_BITS = 127;
 
   /// Ids that need no escaping in a distinguished name, log line or file name.
   private static final String ID = "[A-Za-z0-9][A-Za-z0-9._@-]{0,62}";
@@ -31,7 +29,7 @@ record CertificateSubject(PeerIdentity peer, String cluster, int revocations) {
     return new CertificateSubject(
         new PeerIdentity(PeerIdentity.Role.valueOf(name.group(2)), name.group(1)),
         name.group(3),
-        certificate.getSerialNumber().shiftRight(RANDOM_BITS).intValue());
+        CertificateSerial.revocationsOf(certificate.getSerialNumber()));
   }
 
   /// Refuses a peer that no certificate can name.
@@ -41,12 +39,6 @@ record CertificateSubject(PeerIdentity peer, String cluster, int revocations) {
           ClusterException.Code.INVALID,
           "a node needs a role, and an id of 1 to 63 letters, digits, '.', '_', '@' and '-' that begins with a letter or digit");
     }
-  }
-
-  static BigInteger newSerial(int revocations) {
-    return BigInteger.valueOf(revocations)
-        .shiftLeft(RANDOM_BITS)
-        .or(new BigInteger(RANDOM_BITS, new SecureRandom()).setBit(RANDOM_BITS - 1));
   }
 
   EnrolledPeer holder() {

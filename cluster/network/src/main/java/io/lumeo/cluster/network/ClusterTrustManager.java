@@ -1,5 +1,8 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.certificates.CertificateChecks;
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.Sha256;
@@ -16,7 +19,6 @@ import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -30,9 +32,6 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// Of all dates, only the expiry of the peer's certificate is checked; see `docs/design/trust.md`.
 final class ClusterTrustManager extends X509ExtendedTrustManager {
   static final String REVOKED = "its certificate is revoked";
-
-  /// Lumeo did not exist before, so an earlier time comes from a clock that was never set.
-  private static final Instant EARLIEST_TIME = Instant.parse("2025-01-01T00:00:00Z");
 
   private final InstantSource clock;
   private final String fingerprint;
@@ -75,13 +74,12 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     return CertificateSubject.of(certificate);
   }
 
-  /// A clock that was reset would accept every expired certificate, and issue expired ones.
+  /// As [CertificateChecks#requireClockSet], with the cluster's exception.
   static void requireClockSet(Instant now) throws ClusterException {
-    if (now.isBefore(EARLIEST_TIME)) {
-      throw new ClusterException(
-          ClusterException.Code.REFUSED,
-          "cannot use certificates while this machine's clock shows %s; set the date"
-              .formatted(now.truncatedTo(ChronoUnit.DAYS)));
+    try {
+      CertificateChecks.requireClockSet(now);
+    } catch (StorageException.Refused e) {
+      throw new ClusterException(ClusterException.Code.REFUSED, String.valueOf(e.getMessage()));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import java.nio.charset.StandardCharsets;

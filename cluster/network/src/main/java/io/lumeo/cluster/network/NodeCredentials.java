@@ -1,5 +1,7 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.CertificateChecks;
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -8,10 +10,8 @@ import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +58,9 @@ public final class NodeCredentials {
     this.subject = CertificateSubject.of(certificate);
     this.keys =
         new NodeKeyManager(
-            requireMatchingKey(PemCodec.privateKey(node), certificate), certificate, caCertificate);
+            CertificateChecks.requireMatchingKey(PemCodec.privateKey(node), certificate),
+            certificate,
+            caCertificate);
     this.revoked = RevocationList.load(directory, CredentialsDirectory.REVOKED);
     this.removed = RevocationList.load(directory, CredentialsDirectory.REMOVED);
   }
@@ -242,18 +244,5 @@ public final class NodeCredentials {
   /// Stores a new key and certificate, and uses them for new connections.
   synchronized void renew(PrivateKey key, JoinRequest.CertificateReply issued) throws IOException {
     keys.replace(key, store(directory.path(), caCertificate, key, issued).keys.certificate());
-  }
-
-  /// Returns `key` if it is that of `certificate`. A flipped bit in a key shows in no other way.
-  static PrivateKey requireMatchingKey(PrivateKey key, X509Certificate certificate)
-      throws GeneralSecurityException {
-    var signature = Signature.getInstance("SHA256withECDSA");
-    signature.initSign(key);
-    var signed = signature.sign();
-    signature.initVerify(certificate.getPublicKey());
-    if (!signature.verify(signed)) {
-      throw new KeyException("the key does not match the certificate");
-    }
-    return key;
   }
 }

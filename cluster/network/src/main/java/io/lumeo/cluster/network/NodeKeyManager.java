@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.PemCodec;
 import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;

@@ -6,6 +6,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.certificates.CertificateSerial;
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
@@ -127,7 +129,7 @@ class CertificateValidationTest {
     var builder =
         new JcaX509v3CertificateBuilder(
             nodes.authority.certificate(),
-            CertificateSubject.newSerial(0),
+            CertificateSerial.create(0),
             Date.from(from),
             Date.from(from.plus(Duration.ofDays(365))),
             subject,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.CertificateAuthorizer;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;

@@ -2,15 +2,15 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.stats.IoCounters;
+import io.lumeo.certificates.NbdServerCredentials;
+import io.lumeo.certificates.NbdServerDirectory;
+import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.cluster.api.FileTransferRoutes;
 import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.network.CertificateRenewer;
-import io.lumeo.cluster.network.NbdServerCredentials;
-import io.lumeo.cluster.network.NbdServerDirectory;
-import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
 import io.lumeo.cluster.protocol.ExtentGeometry;

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.cluster.datanode.Datanode;
-import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;

@@ -113,9 +113,10 @@ public final class ClusterAdmin {
   }
 
   /// Returns a new certificate for an NBD client and the CA's, in PEM format.
-  public String issue(JoinRequest.IssueNbdClientCertificate request) throws StorageException {
+  public String issue(String publicKey, String client, Duration validFor) throws StorageException {
+    var request = new JoinRequest.IssueNbdClientCertificate(publicKey, client, validFor);
     return masters
-        .withClient("issue a client certificate", client -> client.call(request))
+        .withClient("issue a client certificate", admin -> admin.call(request))
         .certificate();
   }
 

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.block.StorageException;
+import io.lumeo.certificates.NbdClientCertificate;
+import io.lumeo.certificates.NbdServerDirectory;
+import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.cluster.driver.ClusterAdmin;
-import io.lumeo.cluster.network.NbdClientCertificate;
-import io.lumeo.cluster.network.NbdServerDirectory;
-import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.service.client.RunningServerInfo;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.network.NbdServerDirectory;
+import io.lumeo.certificates.NbdServerDirectory;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.ForwardingStorageSystem;

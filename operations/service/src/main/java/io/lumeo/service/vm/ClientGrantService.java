@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.cluster.network.NbdClientCertificate;
+import io.lumeo.certificates.NbdClientCertificate;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;

@@ -1,6 +1,6 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
-import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.block.StorageException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.PKIXBuilderParameters;
@@ -18,14 +18,14 @@ import javax.net.ssl.X509TrustManager;
 ///
 /// The grant, which names the key, has the expiry of the latest certificate. A running QEMU cannot
 /// reload its certificate, and must be able to reconnect with the one from before a renewal.
-record NbdClientTrustManager(List<X509Certificate> authorities, InstantSource clock)
+public record NbdClientTrustManager(List<X509Certificate> authorities, InstantSource clock)
     implements X509TrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
     var now = clock.instant();
     var expires = chain[0].getNotAfter().toInstant();
     try {
-      ClusterTrustManager.requireClockSet(now);
+      CertificateChecks.requireClockSet(now);
       var anchors =
           authorities.stream().map(ca -> new TrustAnchor(ca, null)).collect(Collectors.toSet());
       var parameters = new PKIXBuilderParameters(anchors, null);
@@ -34,7 +34,7 @@ record NbdClientTrustManager(List<X509Certificate> authorities, InstantSource cl
       var factory = TrustManagerFactory.getInstance("PKIX");
       factory.init(new CertPathTrustManagerParameters(parameters));
       ((X509TrustManager) factory.getTrustManagers()[0]).checkClientTrusted(chain, type);
-    } catch (GeneralSecurityException | ClusterException e) {
+    } catch (GeneralSecurityException | StorageException e) {
       throw new CertificateException(e.getMessage(), e);
     }
   }

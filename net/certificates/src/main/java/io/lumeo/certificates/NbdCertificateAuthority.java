@@ -1,20 +1,22 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
-import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
 
 /// The certificate authority for the NBD servers and clients of one pool or cluster. Immutable.
-final class NbdCertificateAuthority {
+public final class NbdCertificateAuthority {
   private static final String NAME = "CN=Lumeo NBD authority,O=";
+
+  private static final Duration SERVER_VALIDITY = Duration.ofDays(365);
 
   private final X509Certificate certificate;
   private final PrivateKey key;
@@ -24,7 +26,7 @@ final class NbdCertificateAuthority {
     this.key = key;
   }
 
-  static NbdCertificateAuthority of(String uuid, KeyPair keys) throws IOException {
+  public static NbdCertificateAuthority of(String uuid, KeyPair keys) throws IOException {
     try {
       var signer = new CertificateSigner(new X500Principal(NAME + uuid), keys.getPrivate());
       return new NbdCertificateAuthority(signer.signCa(keys.getPublic()), keys.getPrivate());
@@ -37,7 +39,7 @@ final class NbdCertificateAuthority {
     var certificate = PemCodec.certificate(pem);
     certificate.verify(certificate.getPublicKey());
     return new NbdCertificateAuthority(
-        certificate, NodeCredentials.requireMatchingKey(PemCodec.privateKey(pem), certificate));
+        certificate, CertificateChecks.requireMatchingKey(PemCodec.privateKey(pem), certificate));
   }
 
   /// The UUID of the Lumeo CA that a certificate names as its issuer; empty for any other CA.
@@ -57,22 +59,20 @@ final class NbdCertificateAuthority {
   }
 
   /// Returns the new certificate and the CA's, in PEM format.
-  String issue(JoinRequest.IssueNbdServerCertificate request, Instant now) throws IOException {
-    NbdServerNames.validate(request.names());
-    if (request.names().isEmpty()) {
-      throw new ClusterException(ClusterException.Code.INVALID, "an NBD server needs a host name");
+  public String issueServerCertificate(String publicKey, List<String> names, Instant now)
+      throws IOException {
+    NbdServerNames.validate(names);
+    if (names.isEmpty()) {
+      throw new StorageException.InvalidArgument("an NBD server needs a host name");
     }
-    return sign(
-        "Lumeo NBD server",
-        request.names(),
-        request.publicKey(),
-        now.plus(CertificateAuthority.NODE_VALIDITY));
+    return sign("Lumeo NBD server", names, publicKey, now.plus(SERVER_VALIDITY));
   }
 
   /// Returns the new certificate and the CA's, in PEM format.
-  String issue(JoinRequest.IssueNbdClientCertificate request, Instant now) throws IOException {
-    ClusterTrustManager.requireClockSet(now);
-    return sign(request.client(), List.of(), request.publicKey(), now.plus(request.validFor()));
+  public String issueClientCertificate(
+      String publicKey, String client, Duration validFor, Instant now) throws IOException {
+    CertificateChecks.requireClockSet(now);
+    return sign(client, List.of(), publicKey, now.plus(validFor));
   }
 
   private String sign(String name, List<String> hosts, String publicKey, Instant expires)
@@ -82,8 +82,8 @@ final class NbdCertificateAuthority {
       return PemCodec.of(signer.signNbd(name, hosts, PemCodec.publicKey(publicKey), expires))
           + PemCodec.of(certificate);
     } catch (GeneralSecurityException | IllegalArgumentException e) {
-      throw new ClusterException(
-          ClusterException.Code.INVALID, "cannot issue an NBD certificate: " + e.getMessage());
+      throw new StorageException.InvalidArgument(
+          "cannot issue an NBD certificate: " + e.getMessage());
     }
   }
 }

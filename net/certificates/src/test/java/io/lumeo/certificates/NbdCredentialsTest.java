@@ -1,10 +1,8 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.protocol.JoinRequest;
-import io.lumeo.cluster.protocol.PeerIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -19,8 +17,6 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 class NbdCredentialsTest {
   private static final Duration DAY = Duration.ofDays(1);
@@ -53,8 +49,7 @@ class NbdCredentialsTest {
   void otherCaServerCertificateAndUnsetClockAreRefused() throws Exception {
     var client = NbdClientCertificate.create("web1", DAY, pool()::issueClientCertificate);
     var other = NbdClientCertificate.create("web1", DAY, NbdClientCertificate.temporaryIssuer());
-    var server =
-        PemCodec.certificate(pool().issueServerCertificate(serverRequest(PemCodec.newKeyPair())));
+    var server = PemCodec.certificate(serverCertificate(PemCodec.newKeyPair()));
 
     assertThatThrownBy(() -> check(client, certificate(other, "client-cert.pem")))
         .isInstanceOf(CertificateException.class);
@@ -68,49 +63,17 @@ class NbdCredentialsTest {
   }
 
   @Test
-  void clusterAndNbdCertificatesAreNotInterchangeable() throws Exception {
-    var ca = CertificateAuthority.create(dir.resolve("ca"));
-    var node = ca.enroll(PeerIdentity.FIRST_ADMIN, dir.resolve("admin"));
-    var client =
-        NbdClientCertificate.create(
-            "admin,OU=ADMIN,O=" + ca.clusterUuid(),
-            DAY,
-            request -> ca.forNbd().issue(request, now));
-
-    assertThatThrownBy(() -> check(client, node.keyManager().getCertificateChain("0")))
-        .isInstanceOf(CertificateException.class);
-    for (var issuer : List.of(ca.certificate(), certificate(client, "ca-cert.pem"))) {
-      X509Certificate[] chain = {certificate(client, "client-cert.pem"), issuer};
-      assertThatThrownBy(() -> node.trustManager().checkClientTrusted(chain, "EC"))
-          .isInstanceOf(CertificateException.class);
-    }
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void onlyGatewaysGetServerCertificatesAndAdministratorsClientOnes(PeerIdentity.Role role) {
-    var peer = new PeerIdentity(role, "node");
-
-    assertThat(
-            RpcAccessPolicy.maySend(peer, new JoinRequest.IssueNbdServerCertificate("", List.of())))
-        .isEqualTo(role == PeerIdentity.Role.GATEWAY);
-    assertThat(
-            RpcAccessPolicy.maySend(peer, new JoinRequest.IssueNbdClientCertificate("", "", DAY)))
-        .isEqualTo(role == PeerIdentity.Role.ADMIN);
-  }
-
-  @Test
   void serverRenewsDailyAndKeepsItsCertificateWithoutTheCa() {
     var credentials =
         new NbdServerCredentials(
             pool(),
             List.of("nas.example"),
-            request -> {
-              assertThat(request.names()).contains("nas.example", "localhost", "127.0.0.1");
+            (key, names) -> {
+              assertThat(names).contains("nas.example", "localhost", "127.0.0.1");
               if (!isAvailable) {
                 throw new IOException("no leader");
               }
-              return pool().issueServerCertificate(request);
+              return pool().issueServerCertificate(key, names);
             },
             () -> now);
     isAvailable = false;
@@ -127,12 +90,12 @@ class NbdCredentialsTest {
         new NbdServerCredentials(
             pool(),
             List.of(),
-            _ -> {
+            (_, _) -> {
               throw new AssertionError();
             },
             () -> now);
     var keys = PemCodec.newKeyPair();
-    var chain = PemCodec.certificates(pool().issueServerCertificate(serverRequest(keys)));
+    var chain = PemCodec.certificates(serverCertificate(keys));
     install("server-cert.pem", PemCodec.of(chain.getFirst()));
     install("server-key.pem", PemCodec.of(keys));
     assertThatThrownBy(credentials::refresh).hasMessageContaining("ca-cert.pem is missing");
@@ -144,7 +107,7 @@ class NbdCredentialsTest {
     var next = PemCodec.newKeyPair();
     install("server-key.pem", PemCodec.of(next));
     assertThat(credentials.get()).isSameAs(first);
-    install("server-cert.pem", pool().issueServerCertificate(serverRequest(next)));
+    install("server-cert.pem", serverCertificate(next));
     assertThat(nextDay(credentials, true)).isNotSameAs(first);
   }
 
@@ -193,8 +156,7 @@ class NbdCredentialsTest {
     return PemCodec.certificate(client.files().get(file));
   }
 
-  private static JoinRequest.IssueNbdServerCertificate serverRequest(KeyPair keys) {
-    return new JoinRequest.IssueNbdServerCertificate(
-        PemCodec.of(keys.getPublic()), List.of("nas", "::1"));
+  private String serverCertificate(KeyPair keys) throws IOException {
+    return pool().issueServerCertificate(PemCodec.of(keys.getPublic()), List.of("nas", "::1"));
   }
 }

@@ -1,7 +1,6 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.common.Sha256;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -33,7 +32,7 @@ public final class NbdClientCertificate {
   @FunctionalInterface
   public interface Issuer {
     /// Returns the new certificate and the CA's, in PEM format.
-    String issue(JoinRequest.IssueNbdClientCertificate request) throws IOException;
+    String issue(String publicKey, String client, Duration validFor) throws IOException;
   }
 
   /// Parses an existing certificate.
@@ -47,24 +46,22 @@ public final class NbdClientCertificate {
   public static NbdClientCertificate create(String client, Duration validFor, Issuer issuer)
       throws IOException {
     var keys = PemCodec.newKeyPair();
-    var request =
-        new JoinRequest.IssueNbdClientCertificate(PemCodec.of(keys.getPublic()), client, validFor);
-    return issued(issuer.issue(request), Map.of(KEY_FILE, PemCodec.of(keys)));
+    var publicKey = PemCodec.of(keys.getPublic());
+    return issued(issuer.issue(publicKey, client, validFor), Map.of(KEY_FILE, PemCodec.of(keys)));
   }
 
   /// A throwaway CA for a dry run.
   public static Issuer temporaryIssuer() {
-    return request ->
-        NbdCertificateAuthority.of("dry run", PemCodec.newKeyPair()).issue(request, Instant.now());
+    return (publicKey, client, validFor) ->
+        NbdCertificateAuthority.of("dry run", PemCodec.newKeyPair())
+            .issueClientCertificate(publicKey, client, validFor, Instant.now());
   }
 
   /// Creates another certificate for the same key.
   public NbdClientCertificate renew(String client, Duration validFor, Issuer issuer)
       throws IOException {
-    var request =
-        new JoinRequest.IssueNbdClientCertificate(
-            PemCodec.of(certificate.getPublicKey()), client, validFor);
-    return issued(issuer.issue(request), Map.of());
+    var publicKey = PemCodec.of(certificate.getPublicKey());
+    return issued(issuer.issue(publicKey, client, validFor), Map.of());
   }
 
   /// The SHA-256 of the public key, in hex.

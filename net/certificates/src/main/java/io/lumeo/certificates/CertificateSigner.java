@@ -1,4 +1,4 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
 import java.io.IOException;
 import java.math.BigInteger;
@@ -30,7 +30,7 @@ import org.bouncycastle.util.IPAddress;
 
 /// Builds and signs X.509 certificates, for which the JDK has no API. The only class that uses
 /// Bouncy Castle, so that it is loaded only when a certificate is issued.
-record CertificateSigner(X500Principal issuer, PrivateKey key) {
+public record CertificateSigner(X500Principal issuer, PrivateKey key) {
   /// The date that means "no expiry" (RFC 5280, section 4.1.2.5).
   private static final Instant NEVER = Instant.parse("9999-12-31T23:59:59Z");
 
@@ -46,14 +46,15 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
         .getEncoded();
   }
 
-  X509Certificate signCa(PublicKey publicKey) throws GeneralSecurityException, IOException {
+  public X509Certificate signCa(PublicKey publicKey) throws GeneralSecurityException, IOException {
     return sign(
-        builder(issuer, CertificateSubject.newSerial(0), publicKey, NEVER)
+        builder(issuer, CertificateSerial.create(0), publicKey, NEVER)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign)));
   }
 
-  X509Certificate signNode(CertificateSubject subject, PublicKey publicKey, Instant expires)
+  public X509Certificate signNode(
+      X500Principal subject, int revocations, PublicKey publicKey, Instant expires)
       throws GeneralSecurityException, IOException {
     // A node is known by its subject, not by its address. The names are for libraries that want
     // one.
@@ -63,11 +64,7 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
     };
     KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
     return sign(
-        builder(
-                subject.principal(),
-                CertificateSubject.newSerial(subject.revocations()),
-                publicKey,
-                expires)
+        builder(subject, CertificateSerial.create(revocations), publicKey, expires)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
             .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
@@ -84,7 +81,7 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
     var builder =
         builder(
                 new X500Principal("CN=" + commonName),
-                CertificateSubject.newSerial(0),
+                CertificateSerial.create(0),
                 publicKey,
                 expires)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))

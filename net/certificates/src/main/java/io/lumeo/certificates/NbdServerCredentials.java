@@ -1,7 +1,6 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.JoinRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.GeneralSecurityException;
@@ -48,7 +47,7 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
   @FunctionalInterface
   public interface Issuer {
     /// Returns the new certificate and the CA's, in PEM format.
-    String issue(JoinRequest.IssueNbdServerCertificate request) throws IOException;
+    String issue(String publicKey, List<String> names) throws IOException;
   }
 
   /// Creates credentials that are loaded on first use.
@@ -125,10 +124,7 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
     var wanted = all + " " + LocalDate.ofInstant(clock.instant(), ZoneOffset.UTC);
     if (!wanted.equals(source)) {
       var keys = PemCodec.newKeyPair();
-      var chain =
-          PemCodec.certificates(
-              issuer.issue(
-                  new JoinRequest.IssueNbdServerCertificate(PemCodec.of(keys.getPublic()), all)));
+      var chain = PemCodec.certificates(issuer.issue(PemCodec.of(keys.getPublic()), all));
       use(
           new KeyStore.PrivateKeyEntry(keys.getPrivate(), new X509Certificate[] {chain.getFirst()}),
           List.of(chain.getLast()));

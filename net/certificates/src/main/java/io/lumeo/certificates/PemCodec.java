@@ -1,4 +1,4 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Locale;
 
 /// Keys and certificates as text (RFC 7468). All keys are on the curve P-256.
-final class PemCodec {
-  static final String ALGORITHM = "EC";
+public final class PemCodec {
+  public static final String ALGORITHM = "EC";
 
   private static final String CERTIFICATE = "CERTIFICATE";
   private static final String PRIVATE_KEY = "PRIVATE KEY";
@@ -30,7 +30,7 @@ final class PemCodec {
 
   private PemCodec() {}
 
-  static KeyPair newKeyPair() {
+  public static KeyPair newKeyPair() {
     try {
       var generator = KeyPairGenerator.getInstance(ALGORITHM);
       generator.initialize(new ECGenParameterSpec("secp256r1"));
@@ -40,11 +40,11 @@ final class PemCodec {
     }
   }
 
-  static String of(Certificate certificate) {
+  public static String of(Certificate certificate) {
     return encode(CERTIFICATE, bytes(certificate));
   }
 
-  static byte[] bytes(Certificate certificate) {
+  public static byte[] bytes(Certificate certificate) {
     try {
       return certificate.getEncoded();
     } catch (CertificateEncodingException e) {
@@ -52,26 +52,26 @@ final class PemCodec {
     }
   }
 
-  static String of(PrivateKey key) {
+  public static String of(PrivateKey key) {
     return encode(PRIVATE_KEY, key.getEncoded());
   }
 
   /// The private key in a form that other TLS libraries read.
-  static String of(KeyPair keys) throws IOException {
+  public static String of(KeyPair keys) throws IOException {
     return encode(PRIVATE_KEY, CertificateSigner.encode(keys));
   }
 
-  static String of(PublicKey key) {
+  public static String of(PublicKey key) {
     return encode(PUBLIC_KEY, key.getEncoded());
   }
 
-  static X509Certificate certificate(String text) throws GeneralSecurityException {
+  public static X509Certificate certificate(String text) throws GeneralSecurityException {
     var bytes = new ByteArrayInputStream(decode(CERTIFICATE, text));
     return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(bytes);
   }
 
   /// All certificates in `text`; at least one.
-  static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
+  public static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
     var all = new ArrayList<>(List.of(certificate(text)));
     var begin = "-----BEGIN " + CERTIFICATE;
     for (int at = text.indexOf(begin, text.indexOf(begin) + 1);
@@ -82,12 +82,12 @@ final class PemCodec {
     return all;
   }
 
-  static PrivateKey privateKey(String text) throws GeneralSecurityException {
+  public static PrivateKey privateKey(String text) throws GeneralSecurityException {
     return KeyFactory.getInstance(ALGORITHM)
         .generatePrivate(new PKCS8EncodedKeySpec(decode(PRIVATE_KEY, text)));
   }
 
-  static PublicKey publicKey(String text) throws GeneralSecurityException {
+  public static PublicKey publicKey(String text) throws GeneralSecurityException {
     return KeyFactory.getInstance(ALGORITHM)
         .generatePublic(new X509EncodedKeySpec(decode(PUBLIC_KEY, text)));
   }

@@ -1,10 +1,9 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.common.Sha256;
 import io.lumeo.http.TlsCertificateFiles;
@@ -16,6 +15,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -53,17 +53,16 @@ public record NbdServerDirectory(Path path) {
   }
 
   /// Returns a new certificate and that of the pool's CA, in PEM format.
-  public String issueServerCertificate(JoinRequest.IssueNbdServerCertificate request)
-      throws IOException {
-    return authority().issue(request, Instant.now());
+  public String issueServerCertificate(String publicKey, List<String> names) throws IOException {
+    return authority().issueServerCertificate(publicKey, names, Instant.now());
   }
 
   /// Returns a new certificate and that of the pool's CA, in PEM format.
   ///
   /// @throws IOException if the CA cannot be read or created, or the clock is not set
-  public String issueClientCertificate(JoinRequest.IssueNbdClientCertificate request)
+  public String issueClientCertificate(String publicKey, String client, Duration validFor)
       throws IOException {
-    return authority().issue(request, Instant.now());
+    return authority().issueClientCertificate(publicKey, client, validFor, Instant.now());
   }
 
   TlsCertificateFiles serverFiles() {

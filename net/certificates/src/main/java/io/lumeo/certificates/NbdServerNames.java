@@ -1,4 +1,4 @@
-package io.lumeo.cluster.network;
+package io.lumeo.certificates;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
