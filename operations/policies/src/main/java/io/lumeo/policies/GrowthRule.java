@@ -48,21 +48,4 @@ public record GrowthRule(
           "invalid maximum of %d bytes: must be greater than 0".formatted(maximumBytes));
     }
   }
-
-  /// The default rule: earlier for metadata and snapshot stores, where running full is worse.
-  public static GrowthRule defaults(AutoExtendTargetKind target) {
-    var threshold =
-        switch (target) {
-          case POOL_DATA, FILE_SYSTEM -> 80;
-          case POOL_METADATA, SNAPSHOT_STORE -> 70;
-        };
-    return new GrowthRule(
-        Mode.MANAGED,
-        threshold,
-        new SizeOrPercent.Percent(20),
-        null,
-        Duration.ofMinutes(10),
-        new SizeOrPercent.Percent(5),
-        Duration.ofHours(1));
-  }
 }

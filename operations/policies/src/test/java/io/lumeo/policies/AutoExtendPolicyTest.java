@@ -26,7 +26,15 @@ class AutoExtendPolicyTest {
   private static final long MIB = 1L << 20;
   private static final long GIB = 1L << 30;
   private static final Instant NOW = Instant.parse("2026-03-20T12:00:00Z");
-  private static final GrowthRule RULE = GrowthRule.defaults(AutoExtendTargetKind.POOL_DATA);
+  private static final GrowthRule RULE =
+      new GrowthRule(
+          GrowthRule.Mode.MANAGED,
+          80,
+          new SizeOrPercent.Percent(20),
+          null,
+          Duration.ofMinutes(10),
+          new SizeOrPercent.Percent(5),
+          Duration.ofHours(1));
 
   @Test
   void belowItsThresholdNothingHappens() {
@@ -401,8 +409,6 @@ class AutoExtendPolicyTest {
         .hasMessageContaining("must not be negative");
     assertThatThrownBy(() -> new SizeOrPercent.Percent(1001))
         .hasMessageContaining("between 0 and 1000");
-    assertThat(GrowthRule.defaults(AutoExtendTargetKind.POOL_METADATA).thresholdPercent())
-        .isEqualTo(70);
   }
 
   @SeededTest(seeds = 100, nightly = 300)
