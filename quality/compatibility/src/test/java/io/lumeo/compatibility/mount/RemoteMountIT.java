@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("service")
 @Tag("nbd")
 @Tag("server")
+@Tag("certificates")
 class RemoteMountIT {
   private static final String FUNCTIONS =
       """
