@@ -435,6 +435,8 @@ class LayersTest {
                   @Override
                   public boolean test(JavaClass type) {
                     return !type.getPackageName().startsWith("io.lumeo")
+                        || type.isAssignableTo(
+                            "io.lumeo.block.StorageException") // and throw errors
                         || known.contains(layerOf(type));
                   }
                 }))
