@@ -5,11 +5,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.OperationCounters;
-import io.lumeo.cluster.network.NbdServerCredentials;
-import io.lumeo.cluster.network.NbdServerDirectory;
-import io.lumeo.cluster.network.NbdServerNames;
+import io.lumeo.certificates.NbdServerCredentials;
+import io.lumeo.certificates.NbdServerDirectory;
+import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.host.DeviceAttacher;
 import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
@@ -169,6 +170,7 @@ public final class ServedPool implements Closeable {
         || (Files.isRegularFile(metadata) && FileDevice.isLocked(metadata))) {
       rejectServed(options.directory());
     }
+    DeviceAttacher.SYSTEM.requireServable(options.directory());
     return PoolLockWaiter.takeOver(
         options.files(),
         () -> ServedPoolMarker.isServed(options.files()),
@@ -217,7 +219,9 @@ public final class ServedPool implements Closeable {
           new NbdServerCredentials(
               NbdServerDirectory.in(options.directory()),
               options.nbd().names(),
-              request -> NbdServerDirectory.in(options.directory()).issueServerCertificate(request),
+              (publicKey, hosts) ->
+                  NbdServerDirectory.in(options.directory())
+                      .issueServerCertificate(publicKey, hosts),
               InstantSource.system());
       tls = credentials;
     }

@@ -31,7 +31,8 @@ final class PoolActionChecker {
     return switch (action) {
       case CreateVolume a -> now.findCreatedBy(a.name(), a.plan()).isPresent();
       case Snapshots a ->
-          a.newNames().stream().anyMatch(name -> now.findCreatedBy(name, a.plan()).isPresent());
+          a.snapshots().stream()
+              .anyMatch(one -> now.findCreatedBy(one.name(), a.plan()).isPresent());
       case Clone a -> now.findCreatedBy(a.name(), a.plan()).isPresent();
       case UndoCreate a -> now.findCreatedBy(a.name(), a.plan()).isEmpty();
       case Delete a -> now.volume(a.uuid()).isEmpty();

@@ -112,8 +112,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// Returns the NBD exports; empty if no server is running.
-  ///
-  /// @throws IOException if they cannot be listed
   public List<NbdExportView> exports() throws IOException {
     return exportController.exports();
   }
@@ -147,8 +145,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// The pool's details.
-  ///
-  /// @throws IOException if the pool cannot be read
   public ThinPoolView pool() throws IOException {
     var summary = summary();
     var totals = index().totals();
@@ -285,8 +281,6 @@ public class PoolHandle implements Closeable {
   }
 
   /// Commits and returns the dm-thin status line, as the kernel does.
-  ///
-  /// @throws IOException if the commit fails
   public PoolStatusLineView status() throws IOException {
     long sectors = volumes.status().dataTotalBytes() / UnitFormat.SECTOR_BYTES;
     return new PoolStatusLineView("0 %d thin-pool %s".formatted(sectors, volumes.statusLine()));
@@ -409,8 +403,6 @@ public class PoolHandle implements Closeable {
     progress.update(1, 1);
   }
 
-  /// Advances the generation first, so that no crash lets a disconnected mount of 0.2.0 see the new
-  /// content.
   private void replaceContent(
       ThinVolume volume, NbdExportController.ExclusiveOperation<ThinVolume> change)
       throws IOException {
@@ -418,16 +410,11 @@ public class PoolHandle implements Closeable {
         volume,
         () -> {
           VolumeHolderTable.living(volumes.holders().get(volume.id())).requireUnused(volume.name());
-          var current = volumes.get(volume.id());
-          volumes.relabel(
-              volume.id(), current.name(), VolumeTags.withNextGeneration(current.tags()));
           return change.run();
         });
   }
 
   /// Unmaps whole blocks of zeroes. Returns the bytes unmapped.
-  ///
-  /// @throws IOException if the volume cannot be read or modified
   public long trim(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
     return volumes.trimZeroes(volume.id(), progress);
   }

@@ -62,8 +62,6 @@ public record Attachment(
   }
 
   /// Creates a record with the real path and the owner of `directory`.
-  ///
-  /// @throws IOException if the directory is inaccessible
   public static Attachment of(
       String id,
       String name,
@@ -94,6 +92,19 @@ public record Attachment(
         null,
         Purpose.MOUNT,
         new VolumeSource("", false));
+  }
+
+  /// As [#unreadable], for a record of a release that is too old. It keeps its name and directory.
+  Attachment unsupported(String recordName) {
+    return new Attachment(
+        UNREADABLE + recordName,
+        name,
+        snapshot,
+        directory,
+        null,
+        Purpose.MOUNT,
+        new VolumeSource("", false),
+        null);
   }
 
   boolean isUnreadable() {

@@ -1,18 +1,18 @@
 package io.lumeo.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.LinuxKernelDevices;
+import io.lumeo.host.records.AttachmentRecordFile;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
@@ -23,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Collection;
@@ -60,14 +59,12 @@ public final class DeviceAttacher {
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
   private static final Duration POLL = Duration.ofMillis(20);
-  private static final String RECORD = ".json";
   private static final Pattern RECORD_NAME = Pattern.compile("[\\w-]{3,}");
 
   /// The suffix of the record of a remote attachment that has ended, until its server knows that.
   private static final String UNRELEASED = ".unreleased";
 
-  /// A file with the [HostServices#namespace] of the process that attached it, unless that was
-  /// 0.2.0. A running 0.2.0 would reject another field in the record.
+  /// A file with the [HostServices#namespace] of the process that attached it.
   private static final String NAMESPACE = "namespace";
 
   /// The content of a file with the suffix [#UNRELEASED].
@@ -186,7 +183,10 @@ public final class DeviceAttacher {
 
   /// The selected attachments, including those whose device is gone or whose record is unreadable.
   List<Attachment> records(Predicate<Attachment> selected) throws IOException {
-    return files(RECORD).stream().flatMap(file -> read(file).stream()).filter(selected).toList();
+    return files(AttachmentRecordFile.SUFFIX).stream()
+        .flatMap(file -> read(file).stream())
+        .filter(selected)
+        .toList();
   }
 
   /// The attachments that have ended in the caller's namespaces, and still need [#releaseAtServer].
@@ -225,7 +225,7 @@ public final class DeviceAttacher {
 
   private static Optional<PendingRelease> readOrDiscard(Path file) {
     try {
-      return read(file, PendingRelease.class);
+      return AttachmentRecordFile.read(file, PendingRelease.class);
     } catch (IOException e) {
       if (file.toFile().delete()) {
         LOG.log(
@@ -238,21 +238,37 @@ public final class DeviceAttacher {
     }
   }
 
+  /// Checks that this release can serve all attachments from a directory. It changes nothing, so
+  /// the previous release can still be started after a refusal.
+  ///
+  /// @throws StorageException.Unsupported if release 0.2.0 has made one
+  public void requireServable(Path directory) throws IOException {
+    var old = devicesOf(records(it -> it.isUnreadable() && it.isFrom(directory))).keySet();
+    if (!old.isEmpty()) {
+      throw new StorageException.Unsupported(
+          ("Lumeo 0.2.0 has mounted %s from %s, and this release cannot serve such mounts; start"
+                  + " the previous release again, unmount them, and then upgrade")
+              .formatted(
+                  old.stream().map(it -> "'" + it.displayName() + "'").collect(joining(", ")),
+                  directory));
+    }
+  }
+
   /// Fails with the reason if an attachment's record is unreadable.
   void requireReadable(Attachment attachment) throws IOException {
-    var _ = read(recordFile(directory(attachment.id())), Attachment.class);
+    if (AttachmentRecordFile.read(recordFile(directory(attachment.id())), Attachment.class)
+        .filter(it -> it.source().isOfRelease020())
+        .isPresent()) {
+      throw new StorageException.Unsupported("it was written by Lumeo 0.2.0");
+    }
   }
 
   /// The device of an attachment. Needs no privileges.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<Path> device(String id) throws IOException {
     return deviceOf(directory(id));
   }
 
   /// The reason why an attachment cannot do I/O now, if there is a visible one.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<String> problem(Attachment attachment) throws IOException {
     if (hasLostProxy(attachment)) {
       return Optional.of(PROXY_EXITED);
@@ -281,7 +297,7 @@ public final class DeviceAttacher {
 
   /// Whether [#abort(String)] has failed its I/O.
   boolean isAborted(Attachment attachment) {
-    return stack(attachment).has(DeviceStack.Flag.ABORTED);
+    return stack(attachment).state().isAborted();
   }
 
   private boolean completesRead(Attachment attachment) throws IOException {
@@ -312,8 +328,6 @@ public final class DeviceAttacher {
   }
 
   /// The result of [#createReadOnlyView], if there is one.
-  ///
-  /// @throws IOException if the kernel's state cannot be read
   public Optional<Path> readOnlyView(Path device) throws IOException {
     return Optional.ofNullable(kernel.byBackend().get(device.toString()));
   }
@@ -349,10 +363,8 @@ public final class DeviceAttacher {
         }
         proxy(directory).reconnect(moved);
       }
-      if (Files.exists(recordFile(directory))) {
-        writeRecord(directory, moved);
-      }
-      if (isServed && stack(moved).has(DeviceStack.Flag.DIRECT)) {
+      new AttachmentRecordFile(directory).replace(moved);
+      if (isServed && stack(moved).state().direct()) {
         var _ = services.request(moved, NbdControlRequest.Operation.DISCONNECT);
         stack(moved).reconnect();
       }
@@ -391,8 +403,6 @@ public final class DeviceAttacher {
   }
 
   /// Works on the LUKS header of a volume, through its attachment or a temporary one.
-  ///
-  /// @throws IOException if the volume cannot be opened, or the function fails
   public <T> T withHeader(Attachment wanted, AttachmentEncryption.HeaderFunction<T> function)
       throws IOException {
     var directory = directory(wanted.id());
@@ -459,13 +469,7 @@ public final class DeviceAttacher {
     if (attachment.filter(it -> it.source().hasHolder()).isPresent()) {
       releaseOrDefer(directory, attachment.get());
     }
-    if (Files.exists(directory)) {
-      for (var file : children(directory)) {
-        Files.deleteIfExists(file);
-      }
-      Files.delete(directory);
-    }
-    Files.deleteIfExists(recordFile(directory));
+    new AttachmentRecordFile(directory).delete();
   }
 
   /// An unreachable server must not prevent a detach. One on this host sees that the record is
@@ -482,7 +486,7 @@ public final class DeviceAttacher {
       if (attachment.isRemote() && e instanceof StorageException.Unavailable) {
         var draft =
             Files.write(
-                Files.createDirectories(directory).resolve("record"),
+                Files.createDirectories(directory).resolve("release"),
                 Json.write(new PendingRelease(attachment, services.namespace())));
         Files.move(draft, unreleasedFile(attachment), StandardCopyOption.ATOMIC_MOVE);
         services.startDaemon();
@@ -556,20 +560,12 @@ public final class DeviceAttacher {
 
   /// Excludes other sequences of calls for this attachment, such as attaching, checking and
   /// mounting. Not reentrant.
-  ///
-  /// @throws IOException if the lock file is inaccessible
   public Closeable lockSequence(String id) throws IOException {
-    return LockFile.acquire(lockFile("sequence-", directory(id)));
+    return new AttachmentRecordFile(directory(id)).lock("sequence-");
   }
 
-  private Closeable lock(Path directory) throws IOException {
-    return LockFile.acquire(lockFile("", directory));
-  }
-
-  /// Attachments share a fixed number of lock files, so that none has to be deleted.
-  private Path lockFile(String prefix, Path directory) throws IOException {
-    var locks = Files.createDirectories(root.resolveSibling(root.getFileName() + ".locks"));
-    return locks.resolve(prefix + String.valueOf(directory.getFileName()).substring(0, 3));
+  private static Closeable lock(Path directory) throws IOException {
+    return new AttachmentRecordFile(directory).lock("");
   }
 
   private Path create(Path directory, Attachment attachment) throws IOException {
@@ -597,14 +593,20 @@ public final class DeviceAttacher {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     Files.writeString(directory.resolve(NAMESPACE), services.namespace());
-    writeRecord(directory, attachment);
+    new AttachmentRecordFile(directory).create(attachment, needsLegacyRecord(attachment));
     services.acquire(attachment, recordFile(directory));
   }
 
-  private static void writeRecord(Path directory, Attachment attachment) throws IOException {
-    var file = Files.write(directory.resolve("record"), Json.write(attachment));
-    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(TrustedDirectory.READABLE));
-    Files.move(file, recordFile(directory), StandardCopyOption.ATOMIC_MOVE);
+  /// Whether a process of release 0.3.0 may be running, which would then fail to list any
+  /// attachment. Plug-ins and agents are known only by their records, so a host keeps that format
+  /// until it has no attachments.
+  private boolean needsLegacyRecord(Attachment attachment) throws IOException {
+    for (var other : records(it -> !it.isUnreadable())) {
+      if (new AttachmentRecordFile(directory(other.id())).isLegacy()) {
+        return true;
+      }
+    }
+    return services.runsPreviousRelease(attachment);
   }
 
   private Optional<Path> deviceOf(Path directory) throws IOException {
@@ -636,7 +638,7 @@ public final class DeviceAttacher {
   }
 
   private static Path recordFile(Path directory) {
-    return Path.of(directory + RECORD);
+    return new AttachmentRecordFile(directory).path();
   }
 
   private static Attachment record(Path directory) throws IOException {
@@ -646,23 +648,11 @@ public final class DeviceAttacher {
 
   private static Optional<Attachment> read(Path file) {
     try {
-      return read(file, Attachment.class);
+      return AttachmentRecordFile.read(file, Attachment.class)
+          .map(it -> it.source().isOfRelease020() ? it.unsupported(recordName(file)) : it);
     } catch (IOException _) {
       // The daemon and the doctor report the reason.
       return Optional.of(Attachment.unreadable(recordName(file), file));
-    }
-  }
-
-  private static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
-    try {
-      if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
-        throw new StorageException.Damaged("it is not a regular file");
-      }
-      // An attachment outlives an upgrade, and so does the daemon.
-      return Optional.of(
-          JsonRecordMapper.fromTreeOfAnyRelease(Json.read(Files.readAllBytes(file)), type));
-    } catch (NoSuchFileException _) {
-      return Optional.empty();
     }
   }
 

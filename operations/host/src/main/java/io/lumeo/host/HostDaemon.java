@@ -4,6 +4,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
+import io.lumeo.host.records.LockFile;
 import io.lumeo.problem.Problem;
 import java.io.Closeable;
 import java.io.IOException;
@@ -100,6 +101,11 @@ public final class HostDaemon {
           && isOlder(heartbeat, HEARTBEAT_TIMEOUT, now);
     }
 
+    /// Whether a daemon of 0.3.0 is in charge.
+    boolean hasDaemonWithoutHeartbeat() throws IOException {
+      return Files.exists(lock) && Files.notExists(heartbeat) && LockFile.isHeld(lock);
+    }
+
     /// The clock may have been set back.
     private static boolean isOlder(Path file, Duration limit, Instant now) throws IOException {
       return Duration.between(Files.getLastModifiedTime(file).toInstant(), now)
@@ -157,8 +163,6 @@ public final class HostDaemon {
   /// demand.
   ///
   /// @param administrators the users who may act on the attachments without an owner
-  /// @throws IOException if its files cannot be created
-  /// @throws InterruptedException if the thread is interrupted
   public void runAsHelper(Set<String> administrators) throws IOException, InterruptedException {
     try (var helperLock = awaitLock(files.helperLock());
         var lock = helperLock == null ? null : awaitLock(files.lock())) {
@@ -173,9 +177,6 @@ public final class HostDaemon {
 
   /// Runs until it is stopped, another daemon is in charge, or nothing has been attached for ten
   /// seconds.
-  ///
-  /// @throws IOException if its files cannot be created
-  /// @throws InterruptedException if the thread is interrupted
   public void runOnDemand() throws IOException, InterruptedException {
     do {
       try (var lock = LockFile.tryAcquire(files.lock()).orElse(null)) {

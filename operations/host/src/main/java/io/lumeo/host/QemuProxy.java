@@ -7,6 +7,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.MountTable;
+import io.lumeo.host.records.AttachmentRecordFile;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -33,6 +34,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
   private static final String OVERLAY_NODE = "overlay";
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration MONITOR_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration CREATE_TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_LAUNCHES = 4;
   private static final Duration POLL = Duration.ofMillis(5);
 
@@ -58,7 +60,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
   }
 
   boolean decrypts(Attachment attachment) {
-    return attachment.decrypts() && !DeviceStack.Flag.DM_CRYPT.isSetIn(directory);
+    return attachment.decrypts() && !new AttachmentRecordFile(directory).stack().dmCrypt();
   }
 
   private String exportedNode(Attachment attachment) {
@@ -189,7 +191,8 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
               "size",
               monitor.sizeBytes(CLIENT_NODE),
               "extended-l2",
-              true));
+              true),
+          CREATE_TIMEOUT);
     }
     return overlayOn(CLIENT_NODE);
   }

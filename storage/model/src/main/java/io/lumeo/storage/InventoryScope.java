@@ -108,8 +108,6 @@ public record InventoryScope(List<String> names, Depth depth, boolean probesCont
 
   /// Reads an inventory in which to resolve the names. It is complete if one of them is unknown, so
   /// that the error can suggest a similar name.
-  ///
-  /// @throws StorageException if the system cannot be queried
   public Inventory lookUp(StorageSystem system) throws StorageException {
     var found = system.inventory(this);
     if (found.isComplete()) {

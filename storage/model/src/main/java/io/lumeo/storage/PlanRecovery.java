@@ -25,13 +25,9 @@ public interface PlanRecovery {
       };
 
   /// Lists the plans that this or an earlier process started but did not finish, oldest first.
-  ///
-  /// @throws StorageException if the journal or the system cannot be read
   List<UnfinishedPlan> unfinishedPlans() throws StorageException;
 
   /// Lists the unfinished plans, using a fresh inventory to avoid another query if there are none.
-  ///
-  /// @throws StorageException if the journal or the system cannot be read
   default List<UnfinishedPlan> unfinishedPlans(Inventory inventory) throws StorageException {
     return unfinishedPlans();
   }

@@ -25,8 +25,6 @@ public interface ScrubAccess {
 
   /// Like [#checksums(String, List, int)], and passes the number of bytes read to `onRead`: for
   /// each unit if the driver can, and otherwise at the end.
-  ///
-  /// @throws StorageException if the volume cannot be accessed
   default List<String> checksums(
       String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
       throws StorageException {

@@ -15,7 +15,6 @@ public interface SpaceAccounting {
   ///
   /// @param pool the pool's UUID
   /// @return an empty list if the system cannot measure it
-  /// @throws StorageException if the mappings cannot be read
   default List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageException {
     return List.of();
   }

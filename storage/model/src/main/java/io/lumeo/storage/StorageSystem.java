@@ -25,8 +25,6 @@ public interface StorageSystem {
 
   /// Reads a consistent inventory of all pools, volumes and devices. As expensive as the system's
   /// own report.
-  ///
-  /// @throws StorageException if the system cannot be queried
   Inventory inventory() throws StorageException;
 
   /// Reads the inventory of a scope. A driver that cannot select volumes returns all of them.
@@ -43,24 +41,18 @@ public interface StorageSystem {
 
   /// Like [#inventory], but without probing the volumes' content. Sufficient to resolve names, and
   /// cheaper on some systems.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default Inventory basicInventory() throws StorageException {
     return inventory();
   }
 
   /// Like [#basicInventory], but a system with a server may answer from that server's last poll.
   /// Such an answer does not wait for a change that hangs in a disk.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default Inventory lastInventory() throws StorageException {
     return basicInventory();
   }
 
   /// Keeps the system's connection or files open until the result is closed, so that the calls in
   /// between reuse them. Other clients may be blocked meanwhile.
-  ///
-  /// @throws IOException if the system cannot be opened
   default Closeable keepOpen() throws IOException {
     return () -> {};
   }
@@ -69,7 +61,6 @@ public interface StorageSystem {
   /// every client overrides this.
   ///
   /// @param volume the volume's UUID
-  /// @throws StorageException if the system cannot be queried
   default boolean isInUse(String volume) throws StorageException {
     var now = inventory(InventoryScope.of(volume));
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
@@ -77,8 +68,6 @@ public interface StorageSystem {
 
   /// Whether scheduled retention and the trash must delete nothing, because the system's metadata
   /// was restored and may lack later holds.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default boolean isExpiryPaused() throws StorageException {
     return false;
   }

@@ -15,27 +15,21 @@ public interface SystemMonitoring {
   /// [StorageSystem#inventory].
   ///
   /// @param advisors creates the advisor for the checked inventory
-  /// @throws StorageException if the system cannot be queried
   HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageException;
 
   /// The driver-specific properties of a pool or volume, as JSON fields for display.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default Map<String, @Nullable Object> details(String uuid) throws StorageException {
     return Map.of();
   }
 
   /// Samples the usage of all pools and volumes without taking the system's locks. Cheap enough to
   /// poll every few seconds.
-  ///
-  /// @throws StorageException if the system cannot be queried
   List<UsageSample> usage() throws StorageException;
 
   /// Reads the I/O counters that the system keeps for its volumes, pools and disks. The kernel's
   /// counters of a system whose volumes are block devices are not among them.
   ///
   /// @param seen a recent inventory; the result may have other volumes too
-  /// @throws StorageException if the system cannot be queried
   default IoSample ioCounters(Inventory seen) throws StorageException {
     return IoSample.EMPTY;
   }

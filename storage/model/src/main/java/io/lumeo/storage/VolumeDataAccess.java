@@ -50,7 +50,6 @@ public interface VolumeDataAccess {
   ///
   /// @param snapshot its UUID
   /// @return disjoint ranges in ascending order
-  /// @throws StorageException if the system cannot be queried
   default List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     return List.of();
   }
@@ -58,7 +57,6 @@ public interface VolumeDataAccess {
   /// The logical sector size of a pool's volumes, in bytes.
   ///
   /// @param pool its uuid
-  /// @throws StorageException if the system cannot be queried
   default int sectorBytes(String pool) throws StorageException {
     return UnitFormat.SECTOR_BYTES;
   }

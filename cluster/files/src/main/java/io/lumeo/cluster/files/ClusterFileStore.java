@@ -96,7 +96,6 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// Opens a store with an embedded gateway that does not listen, for commands and tests.
   ///
   /// @param admin supplies the credentials and masters; the caller closes it
-  /// @throws IOException if the cluster status cannot be fetched
   public static ClusterFileStore open(ClusterAdminClient admin) throws IOException {
     var status = admin.call(new ClusterAdminRequest.GetStatus(false));
     var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);
@@ -155,15 +154,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   public VersionedFileStore prefetch(String path, String directory, List<String> properties)
       throws IOException {
     var request = new ClusterFileRequest.Prefetch(path, directory, properties);
-    try {
-      return new ClusterFileStore(
-          client, bridge, onClose, new PrefetchedAnswers(request, call(request)));
-    } catch (ClusterException e) {
-      if (e.code() != Code.INVALID) {
-        throw e;
-      }
-      return this; // the leader runs protocol 1.1, and answers the queries one by one
-    }
+    return new ClusterFileStore(
+        client, bridge, onClose, new PrefetchedAnswers(request, call(request)));
   }
 
   @Override

@@ -1,5 +1,9 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.CertificateChecks;
+import io.lumeo.certificates.CertificateSigner;
+import io.lumeo.certificates.NbdCertificateAuthority;
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -74,7 +78,7 @@ public final class CertificateAuthority {
     var key =
         directory.read(
             CredentialsDirectory.CA_KEY,
-            text -> NodeCredentials.requireMatchingKey(PemCodec.privateKey(text), certificate));
+            text -> CertificateChecks.requireMatchingKey(PemCodec.privateKey(text), certificate));
     return new CertificateAuthority(certificate, key);
   }
 
@@ -84,8 +88,6 @@ public final class CertificateAuthority {
   }
 
   /// Writes new credentials for `node` to `dir`, replacing existing ones.
-  ///
-  /// @throws IOException if the node id is invalid or the files cannot be written
   public NodeCredentials enroll(PeerIdentity node, Path dir) throws IOException {
     return enroll(node, dir, Instant.now());
   }
@@ -128,8 +130,6 @@ public final class CertificateAuthority {
 
   /// Replaces a certificate of this CA that has expired or is about to, without the leader. The new
   /// one has the same revocation count, so a revoked holder stays revoked.
-  ///
-  /// @throws IOException if the files cannot be written
   public void renewIfExpiring(NodeCredentials credentials) throws IOException {
     if (credentials.isExpiring() && hasIssued(credentials)) {
       enroll(credentials.subject().holder(), credentials.directory(), credentials.now());
@@ -168,7 +168,8 @@ public final class CertificateAuthority {
     var issued =
         signer()
             .signNode(
-                new CertificateSubject(node, clusterUuid(), holder.revocations()),
+                new CertificateSubject(node, clusterUuid(), holder.revocations()).principal(),
+                holder.revocations(),
                 publicKey,
                 now.plus(NODE_VALIDITY));
     return new JoinRequest.CertificateReply(

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.certificates.PemCodec;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -189,7 +190,7 @@ public final class CertificateRenewer {
     report(() -> loop.schedule(REPORT_PERIOD, this::reportPeriodically));
   }
 
-  /// A failure is harmless, because the report is repeated. A leader that runs 0.1.0 rejects it.
+  /// A failure is harmless, because the report is repeated.
   private void report(Runnable afterwards) {
     if (credentials.isExpired()) {
       afterwards.run();

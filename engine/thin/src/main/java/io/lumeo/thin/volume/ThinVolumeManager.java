@@ -359,7 +359,6 @@ public final class ThinVolumeManager implements Closeable {
   /// takes effect at the next open.
   ///
   /// @throws StorageException.ReadOnly if the pool was opened read-only and another option changes
-  /// @throws IOException if the catalog cannot be written, or the space cannot be reserved
   public void setOptions(PoolOptions options) throws IOException {
     optionsLock.lock();
     try {
@@ -421,8 +420,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Measures the file system under the data file; empty for a block device.
-  ///
-  /// @throws IOException if the file cannot be examined
   public Optional<BlockDevice.HostSpace> dataHostSpace() throws IOException {
     return dataFile.hostSpace();
   }
@@ -433,15 +430,11 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Measures the file system under the metadata file; empty for a block device.
-  ///
-  /// @throws IOException if the file cannot be examined
   public Optional<BlockDevice.HostSpace> metadataHostSpace() throws IOException {
     return metadataFile.hostSpace();
   }
 
   /// Returns the used bytes in each of at most `parts` equal regions of the data device.
-  ///
-  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public List<Long> usedBytes(int parts) throws IOException {
     return pool.usedBytes(parts);
   }
@@ -462,8 +455,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Commits and returns the kernel's status line.
-  ///
-  /// @throws IOException if the commit fails
   public String statusLine() throws IOException {
     return pool.statusLine();
   }
@@ -485,7 +476,6 @@ public final class ThinVolumeManager implements Closeable {
   /// becomes a clone with its origin's size.
   ///
   /// @throws StorageException.InvalidArgument if the message is invalid
-  /// @throws IOException if the operation fails
   public void message(String message) throws IOException {
     creator.message(message);
   }
@@ -540,8 +530,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Makes everything written so far durable.
-  ///
-  /// @throws IOException if the commit fails
   public void flush() throws IOException {
     pool.commit();
   }
@@ -801,8 +789,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Returns the device details of all volumes, by name. Inexpensive.
-  ///
-  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public Map<String, ThinDeviceDetails> details() throws IOException {
     var devices = pool.devices();
     try (var _ = registry.lockForQuery()) {
@@ -819,8 +805,6 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Like [#details()], by id.
-  ///
-  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public Map<ThinDeviceId, ThinDeviceDetails> detailsById() throws IOException {
     var devices = pool.devices();
     var byId = HashMap.<ThinDeviceId, ThinDeviceDetails>newHashMap(devices.size());
@@ -829,16 +813,12 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// See [ThinPool#mayShareBlocks].
-  ///
-  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public boolean mayShareBlocks() throws IOException {
     return pool.mayShareBlocks();
   }
 
   /// Returns the device details of one volume; empty if it has been deleted. Inexpensive regardless
   /// of the volume count.
-  ///
-  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public Optional<ThinDeviceDetails> details(ThinVolume volume) throws IOException {
     try {
       return Optional.of(pool.details(volume.id()));

@@ -4,7 +4,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.holder.LegacyHolderTags;
-import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.SerializedHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
@@ -376,8 +376,8 @@ public final class VolumeCatalog implements Closeable {
     var all =
         Stream.of(required(fields, "list").split(",", -1))
             .filter(text -> !text.isEmpty())
-            .map(VolumeHolder::decode)
-            .filter(holder -> !isCopy || holder.lifetime() == null)
+            .map(text -> SerializedHolder.decode(text).resolve())
+            .filter(holder -> !isCopy || holder.localLifetime().isEmpty())
             .toList();
     holders.put(
         new ThinDeviceId(Integer.parseInt(required(fields, "id"))), new VolumeHolders(0, all));
@@ -582,8 +582,6 @@ public final class VolumeCatalog implements Closeable {
   }
 
   /// Adds lost ranges to a volume. A device without an entry cannot have any.
-  ///
-  /// @throws IOException if the file cannot be written
   public void recordLosses(ThinDeviceId id, List<LostRange> added) throws IOException {
     var entry = entries.get(id);
     if (entry != null) {
@@ -868,8 +866,6 @@ public final class VolumeCatalog implements Closeable {
   }
 
   /// Syncs the directory that contains `file`.
-  ///
-  /// @throws IOException if the directory cannot be opened or synced
   public static void syncDirectory(Path file) throws IOException {
     try (var directory =
         FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
@@ -899,7 +895,8 @@ public final class VolumeCatalog implements Closeable {
 
   private static String format(ThinDeviceId id, VolumeHolders record, Path catalog)
       throws IOException {
-    var list = record.entries().stream().map(VolumeHolder::encode).collect(Collectors.joining(","));
+    var list =
+        record.entries().stream().map(it -> it.toProxy().encode()).collect(Collectors.joining(","));
     return HOLDERS
         + join(
             new TreeMap<>(

@@ -5,6 +5,7 @@ import io.lumeo.block.TokenBucket;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
+import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdHolderStore;
@@ -58,24 +59,21 @@ public final class HolderRegistry implements AutoCloseable {
   }
 
   /// Registers a connection that enters the transmission phase.
-  ///
-  /// @param isGuest whether it gets a guest's entry
-  /// @throws IOException if the store is unreachable
-  public HolderConnection connect(
-      NbdExport export, NbdExportName name, boolean isGuest, NbdPeer peer) throws IOException {
-    var uuid = export.contentId().orElseThrow().uuid();
+  public HolderConnection connect(NbdExport export, NbdExportName name, NbdPeer peer)
+      throws IOException {
+    var uuid = export.uuid().orElseThrow();
     var arbiter = retain(uuid);
     try {
       var connection =
           new HolderConnection(
               export,
               name,
-              isGuest && !export.readOnly(),
+              name.isGuest() && !export.readOnly(),
               peer,
               arbiter,
               () -> {
                 unretain(uuid);
-                resetter.start(uuid, peer.host(), isGuest ? peer.endpoints() : null);
+                resetter.start(uuid, peer.host(), name.isGuest() ? peer.endpoints() : null);
               });
       arbiter.join(connection);
       return connection;
@@ -88,9 +86,9 @@ public final class HolderRegistry implements AutoCloseable {
   /// Records an attachment.
   ///
   /// @throws StorageException.Busy if the volume has another writer
-  public void attach(NbdExport export, VolumeHolder requested, NbdPeer peer, boolean takesOver)
+  public void attach(NbdExport export, RequestedHolder requested, NbdPeer peer, boolean takesOver)
       throws IOException {
-    var uuid = export.contentId().orElseThrow().uuid();
+    var uuid = export.uuid().orElseThrow();
     var wanted = peer.asAttachment(requested, store.gateway());
     if (wanted.mayWrite() && export.readOnly()) {
       throw new StorageException.ReadOnly(
@@ -107,8 +105,6 @@ public final class HolderRegistry implements AutoCloseable {
   }
 
   /// Removes one of a peer's attachments, if it exists.
-  ///
-  /// @throws IOException if the store is unreachable
   public void release(String uuid, String id, NbdPeer peer) throws IOException {
     apply(uuid, holders -> holders.release(it -> it.id().equals(id) && peer.owns(it)));
   }
@@ -122,8 +118,6 @@ public final class HolderRegistry implements AutoCloseable {
   }
 
   /// Answers the request to one of a peer's attachments.
-  ///
-  /// @throws IOException if the store is unreachable
   public void answer(String uuid, String id, NbdPeer peer, RequestState step) throws IOException {
     apply(
         uuid,
@@ -171,7 +165,11 @@ public final class HolderRegistry implements AutoCloseable {
       if (!own.isEmpty()) {
         apply(volume.getKey(), holders -> holders);
       }
-      own.forEach(holder -> resetter.start(volume.getKey(), holder.host(), holder.endpoints()));
+      for (var holder : own) {
+        if (holder instanceof VolumeHolder.RemoteGuest guest) {
+          resetter.start(volume.getKey(), guest.host(), guest.endpoints());
+        }
+      }
     }
   }
 

@@ -50,16 +50,10 @@ public final class ChangeRunner {
   @FunctionalInterface
   public interface InventoryFunction<T> {
     /// Builds the value.
-    ///
-    /// @throws StorageException if a name cannot be resolved
-    /// @throws IOException if the request is invalid
     T apply(VolumeNameResolver names) throws IOException;
   }
 
   /// Applies one change to the object at an address, or plans it in a dry run.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult runOne(
       ServiceContext context, StorageAddress address, InventoryFunction<Change> change)
       throws IOException {
@@ -68,9 +62,6 @@ public final class ChangeRunner {
 
   /// Applies changes to the object at an address in order until one fails, or plans them in a dry
   /// run.
-  ///
-  /// @throws StorageException if the object does not exist, or the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
       ServiceContext context, StorageAddress address, InventoryFunction<ChangeSet> changes)
       throws IOException {
@@ -80,8 +71,6 @@ public final class ChangeRunner {
   /// Applies changes, or plans them in a dry run, on a system that is already open.
   ///
   /// @param scope what `changes` looks up
-  /// @throws StorageException if the change is rejected or fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeSetResult run(
       ServiceContext context,
       StorageSystemHandle target,
@@ -96,9 +85,6 @@ public final class ChangeRunner {
   }
 
   /// Runs all checks of a change that the caller will make in several steps, and applies nothing.
-  ///
-  /// @throws StorageException if the change is rejected
-  /// @throws IOException if the configuration is inaccessible
   public static ChangeSetResult check(
       ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);
@@ -108,9 +94,6 @@ public final class ChangeRunner {
 
   /// Applies the last step after [#check]. The earlier steps have advanced the sequence that the
   /// requester expects.
-  ///
-  /// @throws StorageException if the change is rejected or fails
-  /// @throws IOException if the audit log cannot be written
   public static ChangeSetResult finish(
       ServiceContext context, StorageSystemHandle target, ChangeSet changes) throws IOException {
     var runner = new ChangeRunner(context, target);

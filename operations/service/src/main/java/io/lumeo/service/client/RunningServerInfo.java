@@ -6,6 +6,7 @@ import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.StorageDirectories;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -54,7 +55,7 @@ public record RunningServerInfo(
   /// The field with the device and inode of the directory. A path would differ in a container.
   private static final String DIRECTORY_INODE = "directoryInode";
 
-  private static final String FILE = "server.json";
+  private static final String FILE = StorageDirectories.SERVER_FILE;
   private static final int MAX_BYTES = 1 << 16;
 
   /// Finds the running server of a directory. Ignores the file of a killed server, whose port is
@@ -166,6 +167,16 @@ public record RunningServerInfo(
     }
   }
 
+  /// Commands work with a server of the previous release, but not with an older one.
+  void requireSupported(Path directory) throws StorageException {
+    if (version.startsWith("0.1.") || version.startsWith("0.2.")) {
+      throw new StorageException.Unsupported(
+          ("the server for %s (process %d) runs Lumeo %s, and a live upgrade needs 0.3.0; unmount"
+                  + " its volumes with that release, stop it, and start it with this one")
+              .formatted(directory, pid, HumanFormat.sanitize(version)));
+    }
+  }
+
   InetSocketAddress rest() {
     return new InetSocketAddress(restHost, restPort);
   }
@@ -195,8 +206,6 @@ public record RunningServerInfo(
   }
 
   /// Deletes the file if it still describes this server.
-  ///
-  /// @throws IOException if the file cannot be read or deleted
   public void remove(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       if (read(dir, directory).filter(written -> written.instance().equals(instance)).isPresent()) {

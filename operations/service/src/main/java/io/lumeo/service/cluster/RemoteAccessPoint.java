@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.block.StorageException;
+import io.lumeo.certificates.NbdClientCertificate;
+import io.lumeo.certificates.NbdServerDirectory;
+import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.cluster.driver.ClusterAdmin;
-import io.lumeo.cluster.network.NbdClientCertificate;
-import io.lumeo.cluster.network.NbdServerDirectory;
-import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.service.client.RunningServerInfo;
 import java.io.IOException;
@@ -34,7 +34,6 @@ public record RemoteAccessPoint(
   /// serve.
   ///
   /// @throws StorageException if no master responds
-  /// @throws IOException if a pool's CA is unreadable
   public static Optional<RemoteAccessPoint> find(ManagedHost host) throws IOException {
     var cluster = host.system().extension(ClusterAdmin.class);
     if (cluster.isPresent()) {
@@ -47,7 +46,6 @@ public record RemoteAccessPoint(
   /// Like [#find], for a system that must have one.
   ///
   /// @throws StorageException if it has none, or no master responds
-  /// @throws IOException if a pool's CA is unreadable
   public static RemoteAccessPoint of(ManagedHost host) throws IOException {
     return find(host)
         .orElseThrow(() ->

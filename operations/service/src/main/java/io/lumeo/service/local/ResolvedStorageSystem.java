@@ -51,16 +51,10 @@ public record ResolvedStorageSystem(
   @FunctionalInterface
   public interface ConfigurationLoader {
     /// Loads the configuration.
-    ///
-    /// @throws StorageException if the system is invalid or its driver cannot be opened
-    /// @throws IOException if the configuration is unreadable or invalid
     ConfiguredSystem load() throws IOException;
   }
 
   /// Reads its configuration, but opens no state database.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   @Override
   public ConfiguredSystem configured() throws IOException {
     return loader.load();
@@ -69,8 +63,6 @@ public record ResolvedStorageSystem(
   /// The options that select this system from any working directory.
   ///
   /// @param given the options that it was located with
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   @Override
   public List<String> commandOptions(StorageSystemSelector given) throws IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
@@ -84,9 +76,6 @@ public record ResolvedStorageSystem(
   }
 
   /// The configured system as [its installation][HostResolver#installation] sees it.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public ConfiguredSystem open() throws IOException {
     var system = configured();
     if (system.configuration().isEmpty()) {
@@ -98,9 +87,6 @@ public record ResolvedStorageSystem(
 
   /// The system's directory. For a pool specified by directory, the configuration is not read,
   /// since it may be another user's.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<Path> directory() throws IOException {
     return loadedConfiguration.isPresent()
         ? configured().setup().settings().location().mountDirectory()
@@ -108,9 +94,6 @@ public record ResolvedStorageSystem(
   }
 
   /// How the commands of remedies reach it from any directory.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   @Override
   public RemedyCommandTarget commandTarget(StorageSystemSelector given) throws IOException {
     var directory =
@@ -125,9 +108,6 @@ public record ResolvedStorageSystem(
   }
 
   /// The reason why the server reports no address for a volume; empty if no server is running.
-  ///
-  /// @throws StorageException if the system is invalid or its driver cannot be opened
-  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<String> missingAddressReason() throws IOException {
     var pool = directory().filter(StorageDirectories::containsPool);
     if (pool.isEmpty()) {

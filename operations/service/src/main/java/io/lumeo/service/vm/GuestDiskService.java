@@ -42,7 +42,6 @@ public record GuestDiskService(LocalServiceContext context) {
   /// @param uri the libvirt connection; a disk on a Unix socket needs a domain on this machine
   /// @throws StorageException.PartiallyApplied if only the volume has grown
   /// @throws StorageException if the domain has no such disk, or the change is rejected
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult grow(
       StorageAddress address, @Nullable SizeChange size, String uri, String domainName)
       throws IOException {
@@ -121,11 +120,11 @@ public record GuestDiskService(LocalServiceContext context) {
     }
   }
 
-  /// A guest without an entry has no connection either, since an upgrade from 0.2.0.
+  /// A guest without an entry has no connection to close.
   private static void reconnectAndResize(
       StorageSystem system, LibvirtDomain domain, DomainDisk disk, Volume volume)
       throws StorageException {
-    var guest = HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.GUEST);
+    var guest = HolderRequestSender.toWriter(system, volume, VolumeHolder.Guest.class);
     if (guest.isEmpty()) {
       awaitResize(domain, disk, volume);
       return;

@@ -23,7 +23,6 @@ public record HolderService(ServiceContext context) {
   /// @param client as for [VolumeHolder#matches]; null for the only holder, or the writer among
   ///   guests
   /// @throws StorageException unless exactly one holder matches
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult detach(VolumeLookup ref, @Nullable String client) throws IOException {
     return update(ref, Change.HolderAction.DETACH, client);
   }
@@ -32,7 +31,6 @@ public record HolderService(ServiceContext context) {
   ///
   /// @param client as for [#detach]
   /// @throws StorageException unless exactly one blocked guest matches
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult unblock(VolumeLookup ref, @Nullable String client) throws IOException {
     return update(ref, Change.HolderAction.UNBLOCK, client);
   }
@@ -40,7 +38,6 @@ public record HolderService(ServiceContext context) {
   /// Reserves a volume for attachments through one gateway, until that node is detached.
   ///
   /// @throws StorageException.Busy if it has another writer
-  /// @throws IOException if the configuration or the audit log is inaccessible
   public void publish(VolumeLookup ref, String node) throws IOException {
     ChangeRunner.run(
         context,
@@ -67,8 +64,8 @@ public record HolderService(ServiceContext context) {
                   : "'%s' is detached from %s, whose I/O now fails";
           boolean staysBlocked =
               !unblocks
-                  && first.kind() == VolumeHolder.Kind.GUEST
-                  && (first.lifetime() == null || first.lifetime().pid() == 0);
+                  && first instanceof VolumeHolder.Guest
+                  && first.localLifetime().filter(it -> it.pid() > 0).isEmpty();
           return ChangeSet.of(
                   new Change.UpdateHolders(
                       volume.uuid(), action, selected.stream().map(VolumeHolder::id).toList()))
@@ -92,7 +89,7 @@ public record HolderService(ServiceContext context) {
     var writers = found.stream().filter(it -> it.access() == VolumeHolder.Access.WRITER).toList();
     if (client == null
         && !writers.isEmpty()
-        && found.stream().allMatch(it -> it.kind() == VolumeHolder.Kind.GUEST)) {
+        && found.stream().allMatch(it -> it instanceof VolumeHolder.Guest)) {
       return writers;
     }
     if (found.isEmpty()) {

@@ -53,14 +53,10 @@ public final class MasterDiskMonitor {
   /// Reads the local disk.
   public interface DiskProbe {
     /// May wait for the disk.
-    ///
-    /// @throws IOException if it is unreadable
     Measurement measure() throws IOException;
   }
 
   /// Takes the first measurement.
-  ///
-  /// @throws IOException if the disk is unreadable
   public MasterDiskMonitor(
       EventLoop loop, RpcTransport network, ConsensusProvider.Log log, DiskProbe probe)
       throws IOException {
@@ -138,7 +134,7 @@ public final class MasterDiskMonitor {
           }
         },
         failure -> {
-          // Raft reports a silent member, and a master of protocol 1.2 refuses the request.
+          // Raft reports a silent member.
           LOG.log(Level.DEBUG, "cannot poll master {0}: {1}", other.node(), failure.getMessage());
           applicants.remove(other);
         });
