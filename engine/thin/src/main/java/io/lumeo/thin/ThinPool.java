@@ -851,8 +851,6 @@ public final class ThinPool implements Closeable {
 
   /// Returns false if the devices map exactly as many blocks as the pool uses, so that none is
   /// shared.
-  ///
-  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public boolean mayShareBlocks() throws IOException {
     long usedBlocks = status().dataUsedBytes() / dataBlockBytes();
     return underMetadataLock(now -> now.countMappings(usedBlocks)) != usedBlocks;

@@ -28,8 +28,6 @@ public interface StorageSystem {
   Inventory inventory() throws StorageException;
 
   /// Reads the inventory of a scope. A driver that cannot select volumes returns all of them.
-  ///
-  /// @throws StorageException if the system cannot be queried
   default Inventory inventory(InventoryScope scope) throws StorageException {
     return scope.probesContent() ? inventory() : basicInventory();
   }

@@ -536,8 +536,6 @@ public final class PoolMetadata {
   }
 
   /// Adds up the mapped blocks of the devices, and stops as soon as the sum exceeds `limit`.
-  ///
-  /// @throws IOException if the metadata is unreadable or damaged
   public long countMappings(long limit) throws IOException {
     var total = new AtomicLong();
     forEachDeviceWhile(device -> total.addAndGet(device.mappedBlocks()) <= limit);
