@@ -69,7 +69,7 @@ class OpenApiGeneratorTest {
             "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
-        .hasSameSizeAs(JsonRecordMapper.subtypes(Change.class));
+        .hasSameSizeAs(JsonRecordMapper.readableSubtypes(Change.class));
     assertThat(at(schemas, "Change", "discriminator", "mapping").get("trim"))
         .isEqualTo("#/components/schemas/Trim");
     assertThat(at(schemas, "Trim").get("required")).isEqualTo(List.of("type", "volume"));

@@ -3,6 +3,7 @@ package io.lumeo.http;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonSchema;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -157,6 +158,16 @@ public final class OpenApiGenerator {
     return Map.of("$ref", "#/components/schemas/" + name);
   }
 
+  private Map<String, Object> schema(JsonSchema given) {
+    var name = given.value().getSimpleName();
+    try {
+      schemas.put(name, given.value().getConstructor().newInstance().get());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(given.value() + " cannot be created", e);
+    }
+    return Map.of("$ref", "#/components/schemas/" + name);
+  }
+
   /// The simple name, unless another class has taken it.
   private String name(Class<?> type) {
     return names.containsValue(JsonRecordMapper.schemaName(type))
@@ -167,7 +178,7 @@ public final class OpenApiGenerator {
   private Map<String, Object> oneOf(Class<?> sealed) {
     var subtypes = new ArrayList<Object>();
     var mapping = new LinkedHashMap<String, Object>();
-    for (var subtype : JsonRecordMapper.subtypes(sealed)) {
+    for (var subtype : JsonRecordMapper.readableSubtypes(sealed)) {
       var reference = schema(subtype);
       subtypes.add(reference);
       mapping.put(
@@ -196,7 +207,8 @@ public final class OpenApiGenerator {
   }
 
   private Map<String, Object> property(RecordComponent component) {
-    var value = value(component.getGenericType());
+    var given = component.getAnnotation(JsonSchema.class);
+    var value = given == null ? value(component.getGenericType()) : schema(given);
     return JsonRecordMapper.isNullable(component) ? orNull(value) : value;
   }
 

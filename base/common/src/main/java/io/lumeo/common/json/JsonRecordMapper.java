@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The object mapper: binds records to and from the trees of [Json], by reflection. Journals,
@@ -29,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// | record of a sealed interface | the same, with `"type": "extend-volume"` first |
 /// | a type with a [SerializationProxy] | that record |
 /// | [Flatten] component | its fields, in the enclosing object |
+/// | component with [JsonFields] | the fields of its [SerializationProxy], in the enclosing object |
 /// | enum | its [#enumName] |
 /// | `Instant`, `LocalDate`, `Duration` | ISO 8601 text |
 /// | `Path` | text |
@@ -84,6 +84,11 @@ public final class JsonRecordMapper {
     var tree = new LinkedHashMap<String, @Nullable Object>();
     type.typeName().ifPresent(name -> tree.put(TYPE, name));
     for (var component : type.componentList()) {
+      var factory = component.formFactory();
+      if (factory != null) {
+        tree.putAll(fields(component.formIn(item, factory)));
+        continue;
+      }
       var value = component.valueIn(item);
       if (component.isFlattened()) {
         tree.putAll(fields((Record) Objects.requireNonNull(value)));
@@ -192,15 +197,31 @@ public final class JsonRecordMapper {
     return records;
   }
 
-  /// The components that become the fields of a record's object, with the [flattened][Flatten] ones
-  /// replaced by their own.
+  /// The [#subtypes] of a sealed interface, followed by its [FormerSubtypes].
+  public static List<Class<?>> readableSubtypes(Class<?> sealed) {
+    var all = new ArrayList<>(subtypes(sealed));
+    var former = sealed.getAnnotation(FormerSubtypes.class);
+    if (former != null) {
+      all.addAll(subtypes(former.value()));
+    }
+    return all;
+  }
+
+  /// The components that become the fields of a record's object, with those that have [Flatten] or
+  /// [JsonFields] replaced by their own.
   public static List<RecordComponent> fieldComponents(Class<?> record) {
-    return Stream.of(record.getRecordComponents())
-        .flatMap(component ->
-            component.isAnnotationPresent(Flatten.class)
-                ? fieldComponents(component.getType()).stream()
-                : Stream.of(component))
-        .toList();
+    var all = new ArrayList<RecordComponent>();
+    for (var component : record.getRecordComponents()) {
+      var form = component.getAnnotation(JsonFields.class);
+      if (form != null) {
+        all.addAll(fieldComponents(form.value()));
+      } else if (component.isAnnotationPresent(Flatten.class)) {
+        all.addAll(fieldComponents(component.getType()));
+      } else {
+        all.add(component);
+      }
+    }
+    return all;
   }
 
   /// The value of [#TYPE] for a record; empty if it implements no sealed interface.

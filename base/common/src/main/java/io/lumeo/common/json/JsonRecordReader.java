@@ -67,26 +67,38 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument, boolean ig
     var serialized = JsonRecordMapper.serializedType(declared);
     var type =
         RecordReflectionCache.of(serialized.isSealed() ? subtype(fields, serialized) : serialized);
-    var components = type.componentList();
-    var arguments = new @Nullable Object[components.size()];
     int known = 0;
-    for (int i = 0; i < arguments.length; i++) {
-      var given = fields.get(components.get(i).name());
-      arguments[i] = given;
-      known += given != null || fields.containsKey(components.get(i).name()) ? 1 : 0;
+    for (var name : type.fieldNames()) {
+      known += fields.containsKey(name) ? 1 : 0;
     }
     if (known < fields.size() && !ignoresUnknown) {
       rejectUnknownFields(fields, type);
     }
-    for (int i = 0; i < arguments.length; i++) {
-      arguments[i] = argument(fields, components.get(i), arguments[i]);
-    }
     try {
-      var value = type.construct(arguments);
-      return serialized == declared ? value : ((SerializationProxy<?>) value).resolve();
+      var record = construct(fields, type);
+      return declared.isInstance(record) ? record : resolve(record);
     } catch (IllegalArgumentException refused) {
       throw new InvalidJsonException(String.valueOf(refused.getMessage()));
     }
+  }
+
+  private static Object resolve(Object proxy) {
+    return ((SerializationProxy<?>) proxy).resolve();
+  }
+
+  private Object construct(Map<?, ?> fields, RecordReflectionCache type)
+      throws InvalidJsonException {
+    var components = type.componentList();
+    var arguments = new @Nullable Object[components.size()];
+    for (int i = 0; i < arguments.length; i++) {
+      var component = components.get(i);
+      var factory = component.formFactory();
+      arguments[i] =
+          factory == null
+              ? argument(fields, component, fields.get(component.name()))
+              : resolve(construct(fields, RecordReflectionCache.of(factory.getDeclaringClass())));
+    }
+    return type.construct(arguments);
   }
 
   private static Class<?> subtype(Map<?, ?> fields, Class<?> sealed) throws InvalidJsonException {
@@ -95,7 +107,7 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument, boolean ig
       throw missing(JsonRecordMapper.TYPE);
     }
     var known = new ArrayList<String>();
-    for (var subtype : SUBTYPES.computeIfAbsent(sealed, JsonRecordMapper::subtypes)) {
+    for (var subtype : SUBTYPES.computeIfAbsent(sealed, JsonRecordMapper::readableSubtypes)) {
       known.add(JsonRecordMapper.typeName(subtype).orElseThrow());
       if (known.getLast().equals(name)) {
         return subtype;
@@ -107,7 +119,7 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument, boolean ig
 
   private static void rejectUnknownFields(Map<?, ?> fields, RecordReflectionCache type)
       throws InvalidJsonException {
-    var known = type.components().keySet();
+    var known = type.fieldNames();
     for (var name : fields.keySet()) {
       if (JsonRecordMapper.TYPE.equals(name) && type.typeName().isPresent()) {
         oneOf("field 'type'", fields.get(name), Map.of(type.typeName().get(), type));

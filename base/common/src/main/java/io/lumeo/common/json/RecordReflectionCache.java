@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Cached reflection data of a record class. The JDK creates new accessors on every call, which
@@ -20,10 +21,13 @@ import org.jspecify.annotations.Nullable;
 /// @param typeName its name in kebab case, if it implements a sealed interface
 /// @param components by name, in declaration order
 /// @param componentList the components as a list
+/// @param fieldNames the names in JSON, which differ where a component has [Flatten] or
+///   [JsonFields]
 record RecordReflectionCache(
     Optional<String> typeName,
     Map<String, Component> components,
     List<Component> componentList,
+    List<String> fieldNames,
     Constructor<?> constructor) {
 
   private static final ClassValue<RecordReflectionCache> CACHE =
@@ -35,13 +39,26 @@ record RecordReflectionCache(
       };
 
   /// @param label its name in messages: `field 'tags'`
+  /// @param formFactory creates its [JsonFields]; null if it is a field itself
   record Component(
       RecordComponent declaration,
       String name,
       Type type,
       Method accessor,
       String label,
-      boolean isFlattened) {
+      boolean isFlattened,
+      @Nullable Method formFactory) {
+    /// The form that replaces this component of a record; see [JsonFields].
+    Record formIn(Record item, Method factory) {
+      try {
+        return (Record)
+            factory.invoke(
+                null, factory.getParameterTypes()[0].isInstance(item) ? item : valueIn(item));
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException(factory + " cannot be called", e);
+      }
+    }
+
     @Nullable Object valueIn(Record item) {
       try {
         return accessor.invoke(item);
@@ -90,15 +107,14 @@ record RecordReflectionCache(
               declared[i].getGenericType(),
               accessor,
               "field '" + name + "'",
-              declared[i].isAnnotationPresent(Flatten.class)));
+              declared[i].isAnnotationPresent(Flatten.class),
+              formFactory(declared[i])));
       parameters[i] = declared[i].getType();
     }
-    if (components.values().stream().anyMatch(Component::isFlattened)) {
-      var fields =
-          JsonRecordMapper.fieldComponents(type).stream().map(RecordComponent::getName).toList();
-      if (Set.copyOf(fields).size() < fields.size()) {
-        throw new IllegalStateException(type + " has two fields of one name: " + fields);
-      }
+    var fields =
+        JsonRecordMapper.fieldComponents(type).stream().map(RecordComponent::getName).toList();
+    if (Set.copyOf(fields).size() < fields.size()) {
+      throw new IllegalStateException(type + " has two fields of one name: " + fields);
     }
     var typeName = typeName(type);
     if (typeName.isPresent() && components.containsKey(JsonRecordMapper.TYPE)) {
@@ -112,10 +128,30 @@ record RecordReflectionCache(
           typeName,
           Collections.unmodifiableMap(components),
           List.copyOf(components.values()),
+          fields,
           constructor);
     } catch (NoSuchMethodException e) {
       throw new IllegalStateException(type + " has no canonical constructor", e);
     }
+  }
+
+  private static @Nullable Method formFactory(RecordComponent component) {
+    var fields = component.getAnnotation(JsonFields.class);
+    if (fields == null) {
+      return null;
+    }
+    var factory =
+        Stream.of(component.getDeclaringRecord(), component.getType())
+            .flatMap(parameter ->
+                Stream.of(fields.value().getDeclaredMethods())
+                    .filter(method -> method.getName().equals("of"))
+                    .filter(
+                        method -> List.of(method.getParameterTypes()).equals(List.of(parameter))))
+            .findFirst()
+            .orElseThrow(() ->
+                new IllegalStateException(fields.value() + " has no method 'of' for " + component));
+    factory.setAccessible(true);
+    return factory;
   }
 
   private static Optional<String> typeName(Class<?> type) {

@@ -3,6 +3,7 @@ package io.lumeo.common.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.problem.SerializationProxy;
 import java.lang.reflect.RecordComponent;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -178,5 +179,43 @@ class JsonRecordMapperTest {
   void aFlattenedFieldCannotHideAnother() {
     assertThatThrownBy(() -> JsonRecordMapper.fields(new Ambiguous(1, new Dimensions(2, 3))))
         .hasMessageContaining("two fields of one name");
+  }
+
+  @FormerSubtypes(FormerPause.class)
+  sealed interface Pause {}
+
+  record Sleep(@JsonFields(Seconds.class) Duration time) implements Pause {}
+
+  record Seconds(long seconds) implements SerializationProxy<Duration> {
+    static Seconds of(Duration value) {
+      return new Seconds(value.toSeconds());
+    }
+
+    @Override
+    public Duration resolve() {
+      return Duration.ofSeconds(seconds);
+    }
+  }
+
+  sealed interface FormerPause extends SerializationProxy<Pause> {}
+
+  record Skip() implements FormerPause {
+    @Override
+    public Pause resolve() {
+      return new Sleep(Duration.ZERO);
+    }
+  }
+
+  @Test
+  void formsKeepTheFieldsAndSubtypesOfAnEarlierModel() throws InvalidJsonException {
+    var sleep = new Sleep(Duration.ofMinutes(1));
+    var tree = Map.of("type", "sleep", "seconds", 60L);
+    assertThat(JsonRecordMapper.toTree(sleep)).isEqualTo(tree);
+    assertThat(JsonRecordMapper.fromStoredTree(tree, Pause.class)).isEqualTo(sleep);
+    assertThat(JsonRecordMapper.fromTree(Map.of("type", "skip"), Pause.class))
+        .isEqualTo(new Sleep(Duration.ZERO));
+    assertThatThrownBy(
+            () -> JsonRecordMapper.fromTree(Map.of("type", "sleep", "time", "PT1M"), Pause.class))
+        .hasMessage("unknown field 'time'; expected one of seconds");
   }
 }
