@@ -2,6 +2,7 @@ package io.lumeo.common.text;
 
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
@@ -15,7 +16,52 @@ public final class UnitFormat {
   private static final String PREFIXES = "KMGTPE";
   private static final Pattern DURATION_PART = Pattern.compile("([0-9]+)(ms|[smhdw])");
 
+  private static final Pattern SIZE = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([A-Za-z]*)");
+  private static final int SMALLEST_BLOCK = 64 << 10;
+
   private UnitFormat() {}
+
+  /// Parses a size to bytes: `10G`, `10GiB`, `1.5T`, `65536`, or `4096s` for sectors.
+  ///
+  /// @throws IllegalArgumentException if the number or unit is invalid
+  public static long parseSize(String text) {
+    var matcher = SIZE.matcher(text.strip());
+    if (!matcher.matches()) {
+      throw new IllegalArgumentException(
+          "'%s' is not a size; write it as 10G, 512MiB, 64K, 65536 or 4096s".formatted(text));
+    }
+    var number = new BigDecimal(matcher.group(1));
+    var unit = matcher.group(2);
+    OptionalLong bytes;
+    try {
+      bytes =
+          unit.equalsIgnoreCase("s")
+              ? toBytes(number.multiply(BigDecimal.valueOf(SECTOR_BYTES)), "B")
+              : toBytes(
+                  number, unit.isEmpty() ? "B" : unit.toUpperCase(Locale.ROOT).replace('I', 'i'));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("'%s' %s".formatted(text, e.getMessage()), e);
+    }
+    if (bytes.isEmpty()) {
+      throw new IllegalArgumentException(
+          "'%s' has the unknown unit '%s'; use K, M, G, T, P or E, or s for sectors"
+              .formatted(text, unit));
+    }
+    return bytes.getAsLong();
+  }
+
+  /// Like [#parseSize], but rejects a small number without a unit: users of `lvcreate -L 100` mean
+  /// MiB.
+  public static long parseSizeArgument(String text) {
+    long bytes = parseSize(text);
+    if (bytes < SMALLEST_BLOCK
+        && bytes % SECTOR_BYTES != 0
+        && text.strip().equals(Long.toString(bytes))) {
+      throw new IllegalArgumentException(
+          "'%1$s' has no unit and would be read as bytes; write %1$sM or %1$sG".formatted(bytes));
+    }
+    return bytes;
+  }
 
   /// Converts a number with a unit (`B`, `K`, `KB`, `Ki` or `KiB`, and so on up to `EiB`) to bytes.
   ///
@@ -44,6 +90,11 @@ public final class UnitFormat {
   public static String format(long bytes) {
     int power = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
     return (bytes >> (10 * power)) + (power == 0 ? "" : PREFIXES.substring(power - 1, power));
+  }
+
+  /// Like [#format(long)], with the unit `B` for a size that has no larger one.
+  public static String formatWithUnit(long bytes) {
+    return format(bytes) + (bytes % 1024 == 0 ? "" : "B");
   }
 
   /// A duration in its largest whole unit, up to days: `90m`.
