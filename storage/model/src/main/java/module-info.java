@@ -12,6 +12,7 @@ module io.lumeo.storage {
 
   exports io.lumeo.storage;
   exports io.lumeo.storage.plan;
+  exports io.lumeo.storage.property;
   exports io.lumeo.storage.naming;
   exports io.lumeo.storage.content;
   exports io.lumeo.storage.health;

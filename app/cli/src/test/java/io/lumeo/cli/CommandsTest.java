@@ -307,7 +307,7 @@ class CommandsTest {
                     "--no-space-timeout",
                     "5")
                 .out())
-        .isEqualTo("set low-water 1 MiB, discard no-passdown, no-space-timeout 5 s\n");
+        .isEqualTo("set discard=nopassdown low-water=1M no-space-timeout=5s\n");
     assertThat(
             would(
                     "pool",
@@ -321,7 +321,8 @@ class CommandsTest {
                     "false",
                     "-n")
                 .out())
-        .isEqualTo("would set the pool's options\n");
+        .isEqualTo(
+            "would set auto-extend=step:1M,max:1G error-if-no-space=false zero-new-blocks=true for the pool\n");
   }
 
   @Test
@@ -505,7 +506,7 @@ class CommandsTest {
   @Test
   void aReadOnlyPoolIsNotWrittenUntilItIsSetOtherwise() throws Exception {
     ok("volume", "create", "v", "1G");
-    assertThat(ok("pool", "set", "--read-only").out()).isEqualTo("set read-only true\n");
+    assertThat(ok("pool", "set", "--read-only").out()).isEqualTo("set read-only=true\n");
 
     assertThat(fields("pool", "show")).containsEntry("readOnly", true);
     var before = bytesOnDisk();
@@ -681,7 +682,7 @@ class CommandsTest {
           pool extend                   | 2 | nothing to extend
           pool extend --data-size 1M    | 2 | cannot shrink
           pool set                      | 2 | nothing to set
-          pool set --discard all        | 2 | 'all' is not one of
+          pool set --discard all        | 2 | expected one of
           pool set --auto-extend-max 1G | 2 | requires an auto-extend step
           pool set --auto-extend-step 1M --auto-extend-max 63M | 2 | exceeds the auto-extend maximum of 63 MiB
           pool set --auto-extend-step 1M --auto-extend-max 63M -n | 2 | exceeds the auto-extend maximum
@@ -824,12 +825,11 @@ class CommandsTest {
   void tagsAndQuotaCanBeSetLater() {
     ok("volume", "create", "v", "1G", "--tag", "a");
     assertThat(ok("volume", "set", "v", "--quota", "5M").out())
-        .isEqualTo("volume 'v' has the tags a and a quota of 5 MiB\n");
+        .isEqualTo("volume 'v' has quota=5M\n");
     assertThat(ok("volume", "set", "v", "--tag", "b", "--tag", "c", "--quota", "0").out())
-        .isEqualTo("volume 'v' has the tags b, c and no quota\n");
-    assertThat(ok("volume", "set", "v", "--tag", "").out())
-        .isEqualTo("volume 'v' has no tags and no quota\n");
-    fails(2, "specify --tag", lumeo.run("volume", "set", "v"));
+        .isEqualTo("volume 'v' has quota=none and the tags b, c\n");
+    assertThat(ok("volume", "set", "v", "--tag", "").out()).isEqualTo("volume 'v' has no tags\n");
+    fails(2, "specify PROPERTY=VALUE", lumeo.run("volume", "set", "v"));
     fails(
         3,
         "none does not exist on " + directory,
@@ -841,7 +841,7 @@ class CommandsTest {
     ok("volume", "create", "v", "1M");
     ok("volume", "set", "v", "--max-iops", "500", "--max-bandwidth", "50M");
     assertThat(ok("volume", "set", "v", "--max-iops", "100").out())
-        .isEqualTo("volume 'v' is limited to 100 IOPS and 50 MiB/s\n");
+        .isEqualTo("volume 'v' has max-iops=100\n");
     assertThat(lumeo.run("volume", "set", "v", "--remove-tag", "lumeo.max-iops=100").err())
         .contains("are not tags");
     assertThat(lumeo.run("volume", "set", "v", "--tag", "lumeo.grant-user=nobody").err())
@@ -849,13 +849,15 @@ class CommandsTest {
     assertThat(lumeo.run("volume", "create", "w", "1M", "--tag", "lumeo.grant-user=nobody").err())
         .contains("are not tags");
     ok("volume", "set", "v", "--max-iops", "0", "--tag", "prod");
-    assertThat(ok("volume", "show", "v").out()).contains("limited to 50 MiB/s", "prod");
+    assertThat(ok("volume", "show", "v").out())
+        .containsPattern("tags: +prod\n")
+        .containsPattern("properties: +max-bandwidth=50M\n");
     assertThat(ok("volume", "set", "v", "--max-bandwidth", "0").out())
-        .isEqualTo("volume 'v' has no I/O limits\n");
-    fails(2, "at least 256 KiB", lumeo.run("volume", "set", "v", "--max-bandwidth", "1K"));
+        .isEqualTo("volume 'v' has max-bandwidth=none\n");
+    fails(2, "from 256K", lumeo.run("volume", "set", "v", "--max-bandwidth", "1K"));
     ok("snapshot", "create", "v", "s");
     assertThat(lumeo.run("volume", "set", "v@s", "--max-iops", "100").err())
-        .contains("cannot limit the I/O of snapshot");
+        .contains("which is a snapshot");
   }
 
   @Test
@@ -883,10 +885,10 @@ class CommandsTest {
   @Test
   void wideTablesHaveMoreColumns() {
     ok("volume", "create", "v", "1G", "--quota", "5M");
-    assertThat(ok("volume", "list").out()).doesNotContain("QUOTA", "UUID");
+    assertThat(ok("volume", "list").out()).doesNotContain("PROPERTIES", "UUID");
     assertThat(ok("volume", "list", "--output", "wide").out())
-        .containsPattern("NAME .* QUOTA +BACKED UP +EXTERNAL ORIGIN +UUID")
-        .containsPattern("v .* 5 MiB +- +- +[0-9a-f-]{36}");
+        .containsPattern("NAME .* PROPERTIES +BACKED UP +EXTERNAL ORIGIN +UUID")
+        .containsPattern("v .* quota=5M +- +- +[0-9a-f-]{36}");
   }
 
   @Test

@@ -85,6 +85,8 @@ class PoolConfirmationTest {
   /// reports whether the flag would be cleared.
   private static final Set<String> READING =
       Set.of(
+          "pool get",
+          "volume get",
           "doctor",
           "iostat",
           "pool check",

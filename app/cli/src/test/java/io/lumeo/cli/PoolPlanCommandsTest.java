@@ -11,6 +11,9 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -120,8 +123,11 @@ class PoolPlanCommandsTest {
   void commandAppliesSettingAndUndoRevertsIt() throws Exception {
     var changes =
         List.of(
-            new Change.SetDiscards(pool(), "nopassdown"),
-            new Change.SetAutoExtend(pool(), new AutoExtendRule(75, 25, true, 128 * MIB)));
+            Change.SetProperties.of(pool(), PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN),
+            Change.SetProperties.of(
+                pool(),
+                PropertyTable.AUTO_EXTEND,
+                AutoExtend.of(new AutoExtendRule(75, 25, true, 128 * MIB))));
     for (var change : changes) {
       var plan = plan(change);
       type(plan);
@@ -176,13 +182,13 @@ class PoolPlanCommandsTest {
         "");
     assertCommands(new Change.Trim(uuid("v")), "volume trim v", "");
     assertCommands(
-        new Change.SetDiscards(pool(), "nopassdown"),
-        "pool set --discard no-passdown",
-        "pool set --discard passdown");
+        Change.SetProperties.of(pool(), PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN),
+        "pool set discard=nopassdown",
+        "pool set discard=passdown");
     assertCommands(
-        new Change.SetErrorIfNoSpace(pool(), true),
-        "pool set --error-if-no-space true",
-        "pool set --error-if-no-space false");
+        Change.SetProperties.of(pool(), PropertyTable.ERROR_IF_NO_SPACE, true),
+        "pool set error-if-no-space=true",
+        "pool set error-if-no-space=false");
     assertCommands(new Change.Rename(uuid("v"), "w"), "", "");
     assertCommands(new Change.Trash(uuid("s"), Duration.ZERO), "", "");
   }

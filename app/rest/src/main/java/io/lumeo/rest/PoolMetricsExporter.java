@@ -8,7 +8,7 @@ import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.storage.iostat.IoSource;
-import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
 import io.prometheus.metrics.config.EscapingScheme;
@@ -155,18 +155,20 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
     var limited =
         new MetricFamilyBuilder<>(
             "export",
-            volumes.stream().filter(one -> IoLimitTags.parse(one.tags()).isLimited()).toList(),
+            volumes.stream()
+                .filter(one -> PropertyTags.decode(one.tags()).ioLimits().isLimited())
+                .toList(),
             one -> Labels.of("pool", pool.name(), "export", one.name()));
     write(
         out,
         limited.gauge(
             "max_iops",
             "Limit of requests per second; 0 for none.",
-            one -> IoLimitTags.parse(one.tags()).maxIops()),
+            one -> PropertyTags.decode(one.tags()).ioLimits().maxIops()),
         limited.gauge(
             "max_bytes_per_second",
             "Bandwidth limit; 0 for none.",
-            one -> IoLimitTags.parse(one.tags()).maxBytesPerSecond()));
+            one -> PropertyTags.decode(one.tags()).ioLimits().maxBytesPerSecond()));
   }
 
   private static void writePool(OutputStream out, ThinPoolView pool) throws IOException {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.VolumeSettings;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,7 +110,13 @@ class AccountEndpointsTest {
     var refused = api.send("POST", "/api/v1/systems/local/volumes", volume, operator);
     var change =
         new Change.CreateVolume(
-            api.volumes.pool().uuid(), "v", 4096, new TreeSet<>(), null, null, file.toString());
+            api.volumes.pool().uuid(),
+            "v",
+            4096,
+            new TreeSet<>(),
+            null,
+            file.toString(),
+            VolumeSettings.NONE);
     assertThat(
             api.status("POST", "/api/v1/systems/local/plans", Json.writeString(change), operator))
         .isEqualTo(403);

@@ -12,7 +12,6 @@ import io.lumeo.service.client.ClientTestAccess;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -234,11 +233,9 @@ class RestServerTest extends RestServerTestBase {
 
     var changed = remote.inventory().pools().getFirst();
     assertThat(changed.data().sizeBytes()).isEqualTo(2 * GIB);
-    assertThat(changed.options())
-        .as("read-only from the next opening on")
-        .isEqualTo(
-            new Pool.Options(
-                "ignore", false, true, 1L << 20, false, 5L, 1L << 20, 4 * GIB, 30L, false));
+    assertThat(changed.properties().withoutDefaults())
+        .hasToString(
+            "auto-extend=step:1M,max:4G commit-period=30s discard=ignore error-if-no-space=true low-water=1M no-space-timeout=5s zero-new-blocks=false");
     assertProblem(
         send("PATCH", pool, "{\"autoExtendMaximumBytes\":%d}".formatted(2 * GIB - 1)),
         400,

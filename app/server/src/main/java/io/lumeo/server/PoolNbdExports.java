@@ -12,11 +12,11 @@ import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
+import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -194,7 +194,7 @@ public final class PoolNbdExports implements NbdExportProvider {
   }
 
   private void updateIoLimits(ThinVolume volume) {
-    var limits = IoLimitTags.parse(volume.tags());
+    var limits = PropertyTags.decode(volume.tags()).ioLimits();
     if (limits.isLimited() && !volume.isSnapshot()) {
       ioLimits.put(volume.id(), limits);
     } else {

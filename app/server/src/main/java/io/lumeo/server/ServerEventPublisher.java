@@ -29,6 +29,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,7 +60,7 @@ final class ServerEventPublisher implements MonitoringListener {
   private final Map<String, Map<String, Version>> volumes = new ConcurrentHashMap<>();
 
   /// A volume's settable fields; a change in usage is no event.
-  private record Version(String name, long sizeBytes, int tags, @Nullable Long quotaBytes) {}
+  private record Version(String name, long sizeBytes, int tags, PropertyValues properties) {}
 
   /// A volume that was deleted or went to the trash.
   private record VolumeRemoved(String system, String uuid, String name, boolean gone) {}
@@ -123,7 +124,7 @@ final class ServerEventPublisher implements MonitoringListener {
         volume.name(),
         volume.sizeBytes(),
         volume.tags().hashCode(),
-        volume.attributes().quotaBytes());
+        volume.attributes().properties());
   }
 
   @Override

@@ -122,11 +122,11 @@ class ClusterApiTest {
         .contains("thick-clone");
     api.refused(
         400,
-        "unknown option 'copies'",
+        "unknown property 'copies'",
         "POST",
         SYSTEM + "/volumes",
         body.replace("replicas", "copies"));
-    api.refused(400, "unknown option", "POST", "/systems/served/volumes", body);
+    api.refused(422, "only on LumeoFS", "POST", "/systems/served/volumes", body);
 
     assertThat(
             api.ask("PATCH", SYSTEM + "/volumes/db", "{\"options\": {\"min-replicas\": 2}}")

@@ -165,7 +165,7 @@ class ClusterVolumesTest {
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1G -O copies=2"))
         .contains("replicas, min-replicas");
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1G -O replicas=4"))
-        .contains("1, 2, 3");
+        .contains("from 1 to 3");
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a,b 1G"))
         .contains("invalid volume name");
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a 100000001"))
@@ -175,6 +175,29 @@ class ClusterVolumesTest {
     cluster.refused(ExitCode.UNSUPPORTED, "volume create a 1G --quota 1M");
     cluster.refused(ExitCode.UNSUPPORTED, "volume resize db 512M --yes");
     assertThat(cluster.lumeo("volume list")).hasLineCount(2);
+  }
+
+  @Test
+  void propertiesOfTheMastersAndOfTheGatewaysAreSetTogether() {
+    cluster.lumeo("volume create db 8M -O thick");
+    cluster.lumeo("snapshot create db@monday");
+    assertThat(cluster.refused(ExitCode.UNSUPPORTED, "volume set db max-iops=500 thick=false"))
+        .contains("fixed at creation");
+    cluster.refused(ExitCode.USAGE, "volume set db max-iops=500 replicas=1 min-replicas=2");
+    assertThat(cluster.lumeo("volume get db max-iops")).containsPattern("none +default");
+
+    cluster.lumeo("volume set db max-iops=500 replicas=2 min-replicas=2");
+    assertThat(cluster.lumeo("volume get db"))
+        .containsPattern("max-iops +500 +local")
+        .containsPattern("min-replicas +2 +local")
+        .containsPattern("thick +true +local")
+        .doesNotContain("quota");
+    assertThat(cluster.lumeo("volume get db@monday replicas")).containsPattern("2 +inherited");
+    cluster.lumeo("volume set db min-replicas=default");
+    assertThat(cluster.lumeo("volume get db min-replicas")).containsPattern("auto +default");
+    assertThat(cluster.lumeo("pool get")).contains("no properties");
+    assertThat(cluster.refused(ExitCode.UNSUPPORTED, "pool set auto-extend=on"))
+        .contains("add storage");
   }
 
   @Test

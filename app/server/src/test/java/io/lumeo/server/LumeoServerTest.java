@@ -25,8 +25,10 @@ import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.iostat.IoSource;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.thin.PoolMode;
@@ -425,7 +427,12 @@ class LumeoServerTest extends LumeoServerTestBase {
       volumes.createSnapshot("s", "v", Set.of());
       try (var export = new PoolNbdExports(volumes).open("v")) {
         assertThat(export.ioLimits()).isEqualTo(IoLimits.NONE);
-        volumes.setTags("v", IoLimitTags.of(limits));
+        volumes.setTags(
+            "v",
+            PropertyTags.encode(
+                List.of(),
+                PropertyValues.of(PropertyTable.MAX_IOPS, limits.maxIops())
+                    .with(PropertyTable.MAX_BANDWIDTH, limits.maxBytesPerSecond())));
         assertThat(export.ioLimits()).isEqualTo(limits);
       }
       volumes.rollback("v", "s");

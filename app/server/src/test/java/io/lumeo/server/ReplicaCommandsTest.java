@@ -60,6 +60,6 @@ class ReplicaCommandsTest {
     LumeoInProcess.run("volume create db 8M --dir DIR/p", directory);
 
     assertThat(LumeoInProcess.run("volume set db -O replicas=2 --dir DIR/p", directory).output())
-        .contains("only the volumes of a cluster");
+        .contains("only on LumeoFS");
   }
 }

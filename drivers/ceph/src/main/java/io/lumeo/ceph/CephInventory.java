@@ -17,6 +17,9 @@ import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -203,7 +206,7 @@ record CephInventory(
             null,
             SnapshotNamingRules.DEFAULT,
             remedies,
-            List.of(),
+            PropertyTable.supportedBy(Property.SystemKind.CEPH),
             unlessOwn(
                 map.defaultNamespace(defaultDataPools.getOrDefault(pool.id(), pool)), namespace),
             namespace.name().isEmpty() ? sharing : PoolTraits.SpaceSharing.ALL_SPACE),
@@ -252,7 +255,7 @@ record CephInventory(
         RaidLayout.LINEAR,
         new Volume.Attributes(
             VolumeTags.isInTrash(tags) || !item.isAddressable() ? null : item.address(identity),
-            null,
+            PropertyValues.NONE,
             null,
             item.isSnapshot() ? null : written(item).orElse(null),
             unlessOwn(dataPool(item), namespace),

@@ -14,6 +14,8 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -76,6 +78,11 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   /// The builder of the same plan for the snapshots of an image, which may be in another namespace.
   CephPlanBuilder forImage(String uuid) {
     return shared.byImage.computeIfAbsent(uuid, _ -> new CephPlanBuilder(this, uuid));
+  }
+
+  @Override
+  protected List<Property<?>> supportedProperties() {
+    return PropertyTable.supportedBy(Property.SystemKind.CEPH);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.lumeo.ceph;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.TrashPlanner;
@@ -46,7 +45,6 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
 
   void plan(Change change) throws StorageException {
     CAPABILITIES.check(change);
-    VolumeOption.checkNone(change);
     builder.checkContent(change);
     var creation = new RbdCreationPlanner(builder, probe);
     var sizes = new RbdResizePlanner(builder, probe);
@@ -73,7 +71,7 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
       case Change.Delete c -> trash.delete(c);
       case Change.Activate c when c.active() ->
           builder.note("'%s' is already active", builder.requireUsable(c.volume()).name());
-      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
+      case Change.SetProperties c -> builder.setProperties(c);
       default -> throw CAPABILITIES.unsupported(change);
     }
   }

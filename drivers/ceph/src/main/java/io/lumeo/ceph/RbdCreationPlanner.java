@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /// Plans the creation of images, snapshots, clones and replicated snapshots.
 record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   void createVolume(Change.CreateVolume change) throws StorageException {
-    if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
+    if (change.keyFile() != null || change.externalOrigin() != null) {
       throw unsupportedAttribute();
     }
 
@@ -134,10 +134,6 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   }
 
   void createClone(Change.CreateClone change) throws StorageException {
-    if (change.setsQuota()) {
-      throw unsupportedAttribute();
-    }
-
     var source = builder.requireUsable(change.source());
     var label = builder.newLabel(builder.newClone(change));
     if (CloneBasedInspector.isInspectionClone(change)) {
@@ -243,7 +239,6 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
 
   private static Unsupported unsupportedAttribute() {
     return new Unsupported(
-        "encryption, quotas and external origins are not supported for Ceph images; omit"
-            + " the option");
+        "encryption and external origins are not supported for Ceph images; omit" + " the option");
   }
 }

@@ -33,6 +33,10 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.storage.property.VolumeSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -105,7 +109,9 @@ class CephPlansTest {
         InvalidArgument.class,
         "invalid tag");
     expectRefused(
-        new Change.CreateVolume(pool, "x", SIZE, tags(), "/key"), Unsupported.class, "encryption");
+        new Change.CreateVolume(pool, "x", SIZE, tags(), "/key", null, VolumeSettings.NONE),
+        Unsupported.class,
+        "encryption");
     expectRefused(snapshotOf(monday, "again"), Refused.class, "is a snapshot");
     expectRefused(snapshotOf("nothing", "x"), NotFound.class, "no longer exists");
     expectRefused(
@@ -119,6 +125,13 @@ class CephPlansTest {
         Unsupported.class,
         "is mounted on memory");
     expectRefused(new Change.ExtendPoolData(pool, 1L << 40), Unsupported.class, "no quota");
+    expectRefused(
+        Change.SetProperties.of(pool, PropertyTable.DISCARD, DiscardPolicy.IGNORE),
+        Unsupported.class,
+        "only on Lumeo pools and LVM");
+    assertThat(ceph.system().plan(Change.SetProperties.ofPool(pool, PropertyValues.NONE)).isEmpty())
+        .as("a growth rule leaves nothing to set")
+        .isTrue();
     expectRefused(new Change.Purge(db), Refused.class, "not in the trash");
     expectRefused(new Change.Lock(db), Unsupported.class, "does not support lock");
     expectRefused(copyInto(pool, "copy", db), Refused.class, "not a complete copy");

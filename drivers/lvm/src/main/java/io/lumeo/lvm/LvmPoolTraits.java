@@ -4,6 +4,9 @@ import io.lumeo.lvm.plan.LvmNameRules;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.health.PoolRemedies;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import java.util.List;
 import java.util.Map;
 
 /// The traits of LVM's volume groups and thin pools.
@@ -32,6 +35,9 @@ public final class LvmPoolTraits {
                   "Attach a blank disk and add it to volume group {name} (see '{command}')."),
           "dmesg | grep -i -e device-mapper -e error");
 
+  private static final List<Property<?>> PROPERTIES =
+      PropertyTable.supportedBy(Property.SystemKind.LVM);
+
   private LvmPoolTraits() {}
 
   /// Returns the traits of the named volume group.
@@ -58,6 +64,9 @@ public final class LvmPoolTraits {
         true,
         SNAPSHOT_LIMITS,
         LvmNameRules.snapshotNames(group),
-        REMEDIES);
+        REMEDIES,
+        PROPERTIES,
+        null,
+        PoolTraits.SpaceSharing.NOTHING);
   }
 }

@@ -71,6 +71,7 @@ import io.lumeo.storage.plan.PlanLockProvider;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.storage.property.PropertyTable;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -421,7 +422,7 @@ public final class LvmStorageSystem
   @Override
   public Plan planFromCachedState(Change change) throws StorageException {
     var state = stateCache.recent();
-    if (state.isEmpty() || change instanceof Change.SetAutoExtend) {
+    if (state.isEmpty() || change.properties().has(PropertyTable.AUTO_EXTEND)) {
       return plan(change);
     }
     try {
@@ -576,7 +577,7 @@ public final class LvmStorageSystem
       var outcome = run(replan(plan, state), state, progress);
       return backupPruner.pruneAfter(outcome, group(plan, state));
     } finally {
-      if (plan.change() instanceof Change.SetAutoExtend) {
+      if (plan.change().properties().has(PropertyTable.AUTO_EXTEND)) {
         reader.invalidateSettings();
       }
     }

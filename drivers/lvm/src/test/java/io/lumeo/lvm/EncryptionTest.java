@@ -13,6 +13,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.property.VolumeSettings;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -62,7 +63,10 @@ class EncryptionTest {
   @Test
   void encryptsAndUnlocksANewVolume() throws StorageException {
     var pool = host.pool("pool", 200);
-    assertThat(apply(new Change.CreateVolume(pool.uuid, "my-own", 100 * MIB, none(), KEY)))
+    assertThat(
+            apply(
+                new Change.CreateVolume(
+                    pool.uuid, "my-own", 100 * MIB, none(), KEY, null, VolumeSettings.NONE)))
         .isEqualTo(Result.DONE);
     assertThat(ran())
         .containsExactly(
@@ -78,14 +82,18 @@ class EncryptionTest {
 
   @Test
   void aThickVolumeIsUnlockedWithoutDiscards() throws StorageException {
-    apply(new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY));
+    apply(
+        new Change.CreateVolume(
+            SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY, null, VolumeSettings.NONE));
     assertThat(ran().getLast()).startsWith("cryptsetup open --type luks --key-file");
   }
 
   /// LVM did not wipe the old content, or another process wrote first.
   @Test
   void neverEncryptsOverExistingData() {
-    var change = new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY);
+    var change =
+        new Change.CreateVolume(
+            SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY, null, VolumeSettings.NONE);
     host.newVolumesHold = "ext4";
     assertThatThrownBy(() -> apply(change))
         .isInstanceOf(StorageException.Refused.class)

@@ -19,6 +19,10 @@ import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.VolumeSettings;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -130,8 +134,10 @@ class PlanFaultInjectionTest {
             new Change.CreateClone(uuid(host, "home-snap"), "c", true, none),
             new Change.CreateVolume(SimulatedHost.GROUP_UUID, "v", 100 * mib, none),
             new Change.CreateVolume(uuid(host, "pool"), "v", 100 * mib, none),
-            new Change.CreateVolume(SimulatedHost.GROUP_UUID, "v", 100 * mib, none, KEY),
-            new Change.CreateVolume(uuid(host, "pool"), "v", 100 * mib, none, KEY),
+            new Change.CreateVolume(
+                SimulatedHost.GROUP_UUID, "v", 100 * mib, none, KEY, null, VolumeSettings.NONE),
+            new Change.CreateVolume(
+                uuid(host, "pool"), "v", 100 * mib, none, KEY, null, VolumeSettings.NONE),
             new Change.ExtendVolume(uuid(host, "secret"), 300 * mib, FileSystemResize.GROW),
             new Change.Lock(uuid(host, "unused")),
             new Change.Unlock(uuid(host, "unused"), OTHER_KEY),
@@ -168,15 +174,19 @@ class PlanFaultInjectionTest {
             new Change.RollBack(uuid(host, "home"), uuid(host, "home-snap"), true, "safety"),
             new Change.RollBack(uuid(host, "mail"), uuid(host, "mail-snap"), true, "safety"),
             new Change.Trim(uuid(host, "mail")),
-            new Change.SetDiscards(uuid(host, "pool"), "nopassdown"),
-            new Change.SetErrorIfNoSpace(uuid(host, "pool"), true),
+            Change.SetProperties.of(
+                uuid(host, "pool"), PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN),
+            Change.SetProperties.of(uuid(host, "pool"), PropertyTable.ERROR_IF_NO_SPACE, true),
             new Change.Activate(uuid(host, "home"), false),
             new Change.Rename(uuid(host, "home"), "house"),
             new Change.SetTags(uuid(host, "data"), new TreeSet<>(Set.of("a=b")), none),
             new Change.Trash(uuid(host, "old"), Duration.ofDays(7)),
             new Change.RestoreFromTrash(uuid(host, GONE)),
             new Change.Purge(uuid(host, GONE)),
-            new Change.SetAutoExtend(uuid(host, "pool"), new AutoExtendRule(70, 20, true, null)));
+            Change.SetProperties.of(
+                uuid(host, "pool"),
+                PropertyTable.AUTO_EXTEND,
+                AutoExtend.of(new AutoExtendRule(70, 20, true, null))));
     return changes.get(random.nextInt(changes.size()));
   }
 

@@ -13,6 +13,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.PropertyTable;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -186,14 +187,16 @@ class ThirdPartyLayoutsTest {
 
   @Test
   void aPoolsOptionsAreShownAndSet() throws StorageException {
-    assertThat(pool().options()).isEqualTo(new Pool.Options("passdown", true, false));
-    var change = new Change.SetErrorIfNoSpace(pool.uuid, true);
+    assertThat(pool().properties())
+        .hasToString(
+            "auto-extend=off discard=passdown error-if-no-space=false zero-new-blocks=true");
+    var change = Change.SetProperties.of(pool.uuid, PropertyTable.ERROR_IF_NO_SPACE, true);
     assertThat(system.plan(change).steps().getLast().undo())
         .endsWith("--errorwhenfull", "n", "vg/pool");
 
     apply(change);
 
-    assertThat(pool().options()).isEqualTo(new Pool.Options("passdown", true, true));
+    assertThat(pool().properties().withoutDefaults()).hasToString("error-if-no-space=true");
     assertThat(system.plan(change).isEmpty()).isTrue();
   }
 

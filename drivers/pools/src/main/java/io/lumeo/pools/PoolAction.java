@@ -1,10 +1,11 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.holder.VolumeHolders;
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.VolumeRange;
-import io.lumeo.storage.plan.Change;
-import io.lumeo.thin.AutoExtendConfig;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -82,17 +83,9 @@ public sealed interface PoolAction {
 
   record ExtendMetadata(long sizeBytes) implements PoolAction {}
 
-  record Configure(Change.SetPoolOptions options) implements PoolAction {}
-
-  /// Enables auto-extend by percentages.
-  record AutoExtend(int thresholdPercent, int stepPercent, @Nullable Long maximumBytes)
-      implements PoolAction {
-    AutoExtendConfig config() {
-      return new AutoExtendConfig(
-          new AutoExtendConfig.Proportional(thresholdPercent, stepPercent),
-          maximumBytes == null ? AutoExtendConfig.UNLIMITED : maximumBytes);
-    }
-  }
+  /// Sets properties of the pool.
+  record Configure(@JsonFields(PropertyForms.Plain.class) PropertyValues properties)
+      implements PoolAction {}
 
   /// Sends a dm-thin message to the pool.
   record Message(String text) implements PoolAction {}

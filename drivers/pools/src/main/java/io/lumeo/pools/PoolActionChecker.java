@@ -1,6 +1,5 @@
 package io.lumeo.pools;
 
-import io.lumeo.pools.PoolAction.AutoExtend;
 import io.lumeo.pools.PoolAction.Clone;
 import io.lumeo.pools.PoolAction.Configure;
 import io.lumeo.pools.PoolAction.CreateVolume;
@@ -47,8 +46,7 @@ final class PoolActionChecker {
               .allMatch(uuid -> now.has(uuid, volume -> now.snapshotTime(volume) > a.since()));
       case ExtendData a -> now.pool().status().dataTotalBytes() >= a.sizeBytes();
       case ExtendMetadata a -> now.pool().status().metadataTotalBytes() >= a.sizeBytes();
-      case Configure a -> PoolOptionsUpdater.isInEffect(a.options(), now.pool());
-      case AutoExtend a -> a.config().equals(now.pool().options().autoExtension());
+      case Configure a -> PoolProperties.isInEffect(a.properties(), now.pool());
       case Trim _,
           Message _,
           PoolAction.ClearErrors _,
@@ -73,6 +71,7 @@ final class PoolActionChecker {
           missingOrRenamed(now, a.uuid(), a.name()).or(() -> tagsChanged(now, a.uuid(), a.tags()));
       case Relabel a ->
           missingOrRenamed(now, a.uuid(), a.name()).or(() -> tagsChanged(now, a.uuid(), a.tags()));
+      case Quota a -> missingOrRenamed(now, a.uuid(), a.name());
       case Freeze a -> missingOrRenamed(now, a.uuid(), a.name());
       case RollBack a ->
           missingOrRenamed(now, a.uuid(), a.name())
@@ -81,12 +80,10 @@ final class PoolActionChecker {
           Clone _,
           UndoCreate _,
           Resize _,
-          Quota _,
           Trim _,
           ExtendData _,
           ExtendMetadata _,
           Configure _,
-          AutoExtend _,
           Message _,
           PoolAction.ClearErrors _,
           PoolAction.SetHolders _,

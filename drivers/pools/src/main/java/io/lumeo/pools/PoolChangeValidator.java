@@ -11,7 +11,6 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
-import org.jspecify.annotations.Nullable;
 
 /// Validates a pool change before it starts.
 final class PoolChangeValidator {
@@ -71,14 +70,6 @@ final class PoolChangeValidator {
     } catch (StorageException e) {
       throw new InvalidArgument(String.valueOf(e.getMessage()));
     }
-  }
-
-  /// The quota as the pool keeps it: null for none.
-  static @Nullable Long normalizeQuota(@Nullable Long bytes) throws InvalidArgument {
-    if (bytes != null && bytes < 0) {
-      throw new InvalidArgument("invalid quota of %d bytes: must not be negative".formatted(bytes));
-    }
-    return bytes == null || bytes == 0 ? null : bytes;
   }
 
   static void requireNotInUse(PoolState state, ThinVolume volume) throws Busy {

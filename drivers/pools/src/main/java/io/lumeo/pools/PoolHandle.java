@@ -320,10 +320,8 @@ public class PoolHandle implements Closeable {
       case PoolAction.ExtendMetadata a -> volumes.extendMetadata(a.sizeBytes());
       case PoolAction.Configure a ->
           volumes.setOptions(
-              PoolOptionsUpdater.apply(
-                  a.options(), volumes.storedOptions(), volumes.status().dataBlockBytes()));
-      case PoolAction.AutoExtend a ->
-          volumes.setOptions(volumes.storedOptions().withAutoExtension(a.config()));
+              PoolProperties.apply(
+                  a.properties(), volumes.storedOptions(), volumes.status().dataBlockBytes()));
       case PoolAction.SetHolders a -> setHolders(state.get(a.uuid()), a);
       case PoolAction.ClearErrors _ -> volumes.damage().errors().clear();
       case PoolAction.ResolveDamage a -> {

@@ -49,7 +49,10 @@ final class PoolInventoryMapper {
               Map.of("activate", RemedyAction.SERVE_POOL),
               "Stop the process that has the pool open, then check the pool.",
               RemedyAction.CHECK_POOL.of().readOnly(),
-              Remedy.manual("Free some space on the file system that holds the files of {name}.")));
+              Remedy.manual("Free some space on the file system that holds the files of {name}.")),
+          PoolProperties.SUPPORTED,
+          null,
+          PoolTraits.SpaceSharing.NOTHING);
 
   private static final int MIN_THRESHOLD_PERCENT = 50;
   private static final int MAX_THRESHOLD_PERCENT = 99;
@@ -140,27 +143,11 @@ final class PoolInventoryMapper {
             : pool.health(),
         capabilities(),
         RaidLayout.LINEAR,
-        options(pool),
+        PoolProperties.of(pool.options(), pool.status().dataBlockBytes()),
         null,
         pool.dataFile(),
         pool.metadataFile(),
         pool.ioErrors());
-  }
-
-  private static Pool.Options options(PoolSummary pool) {
-    var options = pool.options();
-    var extension = options.autoExtension();
-    return new Pool.Options(
-        PoolOptionsUpdater.formatDiscardMode(options.discard()),
-        options.zeroNewBlocks(),
-        options.errorIfNoSpace(),
-        pool.lowWaterBytes(),
-        options.readOnly(),
-        options.noSpaceTimeout().toSeconds(),
-        extension == null ? 0 : extension.step().bytesAt(pool.status().dataTotalBytes()),
-        extension == null ? null : extension.limitBytes(),
-        options.commitPeriod().toSeconds(),
-        options.reserveSpace());
   }
 
   private static SpaceUsage metadata(PoolSummary pool) {
@@ -243,7 +230,7 @@ final class PoolInventoryMapper {
         RaidLayout.LINEAR,
         new Volume.Attributes(
             address(volume),
-            volume.quotaBytes(),
+            PoolProperties.of(volume),
             volume.externalOrigin(),
             null,
             null,

@@ -8,6 +8,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
+import io.lumeo.storage.property.Property;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.util.List;
@@ -35,6 +36,11 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
   @Override
   protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner) {
     return state.findByName(storedName).map(state::ref);
+  }
+
+  @Override
+  protected List<Property<?>> supportedProperties() {
+    return PoolProperties.SUPPORTED;
   }
 
   /// `thin-N` is reserved for the device with that id.

@@ -8,11 +8,9 @@ import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.Activate;
 import io.lumeo.storage.plan.Change.CreateClone;
@@ -24,16 +22,13 @@ import io.lumeo.storage.plan.Change.ExtendVolume;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.Rename;
 import io.lumeo.storage.plan.Change.RollBack;
-import io.lumeo.storage.plan.Change.SetAutoExtend;
-import io.lumeo.storage.plan.Change.SetDiscards;
-import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
-import io.lumeo.storage.plan.Change.SetPoolOptions;
 import io.lumeo.storage.plan.Change.SetTags;
 import io.lumeo.storage.plan.Change.Trim;
 import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
-import io.lumeo.thin.AutoExtendConfig;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -42,7 +37,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Plans one change to a Lumeo pool. Planning is a pure function of the state, change and plan ID,
 /// so a plan is validated by rebuilding it before its first step.
@@ -64,15 +58,12 @@ final class PoolPlanner {
                   StorageCapability.TRIM,
                   StorageCapability.TRASH,
                   StorageCapability.SHRINK,
-                  StorageCapability.QUOTA,
-                  StorageCapability.IO_LIMITS,
                   StorageCapability.GRANTS,
                   StorageCapability.HOLDERS,
                   StorageCapability.ERROR_LOG,
                   StorageCapability.POOL_MESSAGES,
                   StorageCapability.EXTEND_DATA,
-                  StorageCapability.EXTEND_METADATA,
-                  StorageCapability.AUTO_EXTEND))
+                  StorageCapability.EXTEND_METADATA))
           .refusing(
               StorageCapability.CLASSIC_SNAPSHOT,
               "a Lumeo pool has only thin snapshots, which need no copy-on-write store; omit the"
@@ -113,14 +104,13 @@ final class PoolPlanner {
 
   PoolPlanBuilder plan(Change change) throws StorageException {
     CAPABILITIES.check(change);
-    // Setting options is how a pool stops being read-only, and activating changes nothing.
-    if (!(change instanceof SetPoolOptions
+    // This property is how a pool stops being read-only, and activating changes nothing.
+    if (!(change.properties().has(PropertyTable.READ_ONLY)
         || change instanceof Change.ClearErrors
         || change instanceof Change.UpdateHolders
         || change instanceof Activate)) {
       PoolChangeValidator.requireWritable(pool);
     }
-    VolumeOption.checkNone(change);
     builder.checkContent(change);
     builder.checkNotAttached(change);
     var trash = new TrashPlanner<>(builder);
@@ -134,23 +124,17 @@ final class PoolPlanner {
       case ExtendPoolMetadata c -> extendMetadata(c);
       case RollBack c -> rollBack(c);
       case Trim c -> trim(c);
-      case SetDiscards c -> setDiscards(c);
-      case SetErrorIfNoSpace c -> setErrorIfNoSpace(c);
-      case SetAutoExtend c -> setAutoExtend(c);
       case Activate c -> activate(c);
       case Rename c -> builder.rename(c);
       case SetTags c -> builder.setTags(c);
       case Change.SetGrants c -> builder.setGrants(c);
-      case Change.SetIoLimits c -> builder.setIoLimits(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
       case Change.Delete c -> trash.delete(c);
       case Change.ShrinkVolume c -> shrinkVolume(c);
-      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
-      case Change.SetQuota c -> setQuota(c);
+      case Change.SetProperties c -> c.isOfPool() ? configure(c) : setProperties(c);
 
-      case SetPoolOptions c -> setOptions(c);
       case Change.SendPoolMessage c -> sendMessage(c);
       case Change.UpdateHolders c -> updateHolders(c);
       case Change.ClearErrors c -> clearErrors(c);
@@ -199,21 +183,14 @@ final class PoolPlanner {
     }
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireFreeSpace(pool);
-    var tags =
-        builder
-            .newVolume(change.name(), VolumeAccessSettings.encode(change.tags(), change.access()))
-            .tags();
+    var tags = builder.newVolume(change.name(), change.settings().encode(change.tags())).tags();
     PoolChangeValidator.validate(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
     long size = change.sizeBytes();
     var name = change.name();
     return builder
         .require("no volume is named '%s'", name)
         .create(
-            name,
-            size,
-            tags,
-            PoolChangeValidator.normalizeQuota(change.quotaBytes()),
-            change.externalOrigin())
+            name, size, tags, PoolProperties.quota(change.properties()), change.externalOrigin())
         .expect("an empty volume '%s' of %s", name, HumanFormat.bytes(size))
         .expect("no data space is used until it is written");
   }
@@ -283,7 +260,10 @@ final class PoolPlanner {
             source,
             change.name(),
             tags,
-            PoolChangeValidator.normalizeQuota(change.quotaBytes()),
+            PoolProperties.quota(
+                PoolProperties.of(source)
+                    .keptBy(Property.Operation.CLONE)
+                    .with(change.properties())),
             change.uuid())
         .expect("a writable clone '%s' of '%s'", change.name(), source.name())
         .expect("no data space is used until either volume is written to");
@@ -336,21 +316,20 @@ final class PoolPlanner {
         .note("data beyond the new size is lost; shrink the file system first");
   }
 
-  private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageException {
-    var volume = PoolChangeValidator.requireVolume(state, change.volume());
-    var quota = PoolChangeValidator.normalizeQuota(change.quotaBytes());
-    var description = quota == null ? "no quota" : "a quota of " + HumanFormat.bytes(quota);
+  private PoolPlanBuilder setProperties(Change.SetProperties change) throws StorageException {
+    var volume = PoolChangeValidator.requireVolume(state, change.target());
+    var wanted = change.properties().filter(PropertyTable.QUOTA::equals);
+    var quota = PoolProperties.quota(PoolProperties.of(volume).with(wanted));
     builder.requireVolume(volume);
-    if (Objects.equals(quota, volume.quotaBytes())) {
-      return builder.note("'%s' already has %s", volume.name(), description);
+    if (!Objects.equals(quota, volume.quotaBytes())) {
+      builder
+          .step(
+              "set %s for '%s'".formatted(wanted, volume.name()),
+              new PoolAction.Quota(change.target(), volume.name(), quota),
+              new PoolAction.Quota(change.target(), volume.name(), volume.quotaBytes()))
+          .expect("'%s' has %s", volume.name(), wanted);
     }
-
-    return builder
-        .step(
-            "set the quota of '%s'".formatted(volume.name()),
-            new PoolAction.Quota(state.uuid(volume), volume.name(), quota),
-            new PoolAction.Quota(state.uuid(volume), volume.name(), volume.quotaBytes()))
-        .expect("'%s' will have %s", volume.name(), description);
+    return builder.setProperties(change);
   }
 
   private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageException {
@@ -460,59 +439,39 @@ final class PoolPlanner {
             "to reclaim the space of deleted files, trim the volume on the host where it is mounted");
   }
 
-  private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageException {
-    PoolChangeValidator.requirePool(state, change.pool());
-    var wanted = configureAction(change.mode(), null);
-    validate(wanted);
-    if (PoolActionChecker.isDone(wanted, state)) {
-      return builder.note("the pool already has this setting");
+  private PoolPlanBuilder configure(Change.SetProperties change) throws StorageException {
+    PoolChangeValidator.requirePool(state, change.target());
+    var wanted = change.properties();
+    if (PoolProperties.isInEffect(wanted, pool)) {
+      return builder.setProperties(change);
     }
-    return builder
-        .step(
-            "set the pool's discard mode to '%s'".formatted(change.mode()),
-            wanted,
-            configureAction(PoolOptionsUpdater.formatDiscardMode(pool.options().discard()), null))
-        .expect("discards: %s", change.mode());
-  }
-
-  private void validate(PoolAction.Configure wanted) throws InvalidArgument {
-    PoolChangeValidator.validate(() ->
-        PoolOptionsUpdater.apply(wanted.options(), pool.options(), pool.status().dataBlockBytes()));
-  }
-
-  private PoolAction.Configure configureAction(
-      @Nullable String discards, @Nullable Boolean errorIfNoSpace) {
-    return new PoolAction.Configure(
-        new SetPoolOptions(
-            pool.uuid(), null, discards, null, null, errorIfNoSpace, null, null, null, null, null));
-  }
-
-  private PoolAction.Configure fixedStepAction(long step, @Nullable Long maximum) {
-    return new PoolAction.Configure(
-        new SetPoolOptions(
-            pool.uuid(), null, null, null, null, null, null, step, maximum, null, null));
-  }
-
-  private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageException {
-    PoolChangeValidator.requirePool(state, change.pool());
-    var wanted = new PoolAction.Configure(change);
-    if (PoolActionChecker.isDone(wanted, state)) {
-      return builder.note("the pool already has these options");
+    long blockBytes = pool.status().dataBlockBytes();
+    var extension = PoolProperties.apply(wanted, pool.options(), blockBytes).autoExtension();
+    PoolProperties.checkFits(wanted, pool.options(), pool.status().dataTotalBytes());
+    if (wanted.has(PropertyTable.AUTO_EXTEND)
+        && extension != null
+        && extension.limitBytes() == null
+        && pool.dataFile() == null) {
+      throw new Refused(
+          "the pool's data is not a file on a disk of known size; specify the size of its device as the auto-extend maximum");
     }
-    PoolChangeValidator.validate(
-        () -> PoolOptionsUpdater.validate(change, pool.status().dataTotalBytes()));
-    validate(wanted);
-    if (Boolean.TRUE.equals(change.readOnly())) {
+    if (wanted.get(PropertyTable.READ_ONLY)) {
       for (var volume : state.volumes()) {
         if (!state.livingHolders(volume).select(VolumeHolder::mayWrite).isEmpty()) {
           builder.checkNotAttached(state.uuid(volume), true);
         }
       }
     }
-    if (change.readOnly() != null) {
+    if (wanted.has(PropertyTable.READ_ONLY)) {
       builder.note("the read-only setting takes effect the next time the pool is opened");
     }
-    return builder.step("set the pool's options", wanted).expect("the pool has the new options");
+    var before = PoolProperties.of(pool.options(), blockBytes).filter(wanted::has);
+    return builder
+        .step(
+            "set %s for the pool".formatted(wanted),
+            new PoolAction.Configure(wanted),
+            new PoolAction.Configure(before))
+        .expect("the pool has %s", wanted);
   }
 
   private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageException {
@@ -555,81 +514,6 @@ final class PoolPlanner {
             builder.step(
                 update.title(), new PoolAction.SetHolders(change.volume(), stored, update.next())))
         .orElse(builder);
-  }
-
-  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageException {
-    PoolChangeValidator.requirePool(state, change.pool());
-    var wanted = configureAction(null, change.enabled());
-    if (PoolActionChecker.isDone(wanted, state)) {
-      return builder.note("the pool already has this setting");
-    }
-    return builder
-        .step(
-            "set the pool's out-of-space behavior",
-            wanted,
-            configureAction(null, !change.enabled()))
-        .expect(
-            "writes to a full pool %s", change.enabled() ? "fail immediately" : "wait for space");
-  }
-
-  private PoolPlanBuilder setAutoExtend(SetAutoExtend change) throws StorageException {
-    PoolChangeValidator.requirePool(state, change.pool());
-    var rule = change.rule();
-    var wanted = rule == null ? fixedStepAction(0, null) : autoExtendAction(rule);
-    if (PoolActionChecker.isDone(wanted, state)) {
-      return builder.note("the pool already has this setting");
-    }
-    if (rule == null) {
-      return builder
-          .step("disable auto-extend", wanted, currentAutoExtend())
-          .expect("the pool keeps its current size");
-    }
-    var maximum = rule.maximumBytes();
-    return builder
-        .step(
-            "enable auto-extend up to %s"
-                .formatted(
-                    maximum == null ? "the free space of the disk" : HumanFormat.bytes(maximum)),
-            wanted,
-            currentAutoExtend())
-        .expect(
-            "the pool's data and metadata each grow by %d %% when they are %d %% full",
-            rule.stepPercent(), rule.thresholdPercent());
-  }
-
-  private PoolAction currentAutoExtend() {
-    var now = pool.options().autoExtension();
-    if (now == null) {
-      return fixedStepAction(0, null);
-    }
-    return switch (now.step()) {
-      case AutoExtendConfig.Fixed(long bytes) -> fixedStepAction(bytes, now.maximumBytes());
-      case AutoExtendConfig.Proportional(int threshold, int step) ->
-          new PoolAction.AutoExtend(threshold, step, now.limitBytes());
-    };
-  }
-
-  private PoolAction autoExtendAction(io.lumeo.storage.Pool.AutoExtendRule rule) throws Refused {
-    var maximum = rule.maximumBytes();
-    var now = pool.options().autoExtension();
-    if (maximum == null && pool.dataFile() == null) {
-      throw new Refused(
-          "the pool's data is not a file on a disk of known size; specify the size of its device as the auto-extend maximum");
-    }
-    if (maximum != null
-        && maximum <= pool.status().dataTotalBytes()
-        && (now == null || maximum != now.maximumBytes())) {
-      throw new Refused(
-          "the pool size of %s already reaches the maximum of %s; use a larger maximum"
-              .formatted(
-                  HumanFormat.bytes(pool.status().dataTotalBytes()), HumanFormat.bytes(maximum)));
-    }
-    try {
-      var step = new AutoExtendConfig.Proportional(rule.thresholdPercent(), rule.stepPercent());
-      return new PoolAction.AutoExtend(step.thresholdPercent(), step.stepPercent(), maximum);
-    } catch (IllegalArgumentException invalid) {
-      throw new Refused(String.valueOf(invalid.getMessage()));
-    }
   }
 
   private PoolPlanBuilder activate(Activate change) throws StorageException {

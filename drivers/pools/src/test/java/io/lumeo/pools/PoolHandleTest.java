@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.plan.Change.SetPoolOptions;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
@@ -49,11 +52,10 @@ class PoolHandleTest {
   }
 
   private ThinPoolView extension(@Nullable Long step, @Nullable Long maximum) throws IOException {
-    return set(
-        new SetPoolOptions("", null, null, null, null, null, null, step, maximum, null, null));
+    return set(PropertyValues.of(PropertyTable.AUTO_EXTEND, AutoExtend.ofStep(step, maximum)));
   }
 
-  private ThinPoolView set(SetPoolOptions options) throws IOException {
+  private ThinPoolView set(PropertyValues options) throws IOException {
     run(new PoolAction.Configure(options));
     return pool.pool();
   }
@@ -146,8 +148,14 @@ class PoolHandleTest {
     run(new PoolAction.ExtendMetadata(4 * MIB));
     var changed =
         set(
-            new SetPoolOptions(
-                "", BLOCK + 1, "nopassdown", false, false, true, 5L, MIB, 64 * MIB, 30L, null));
+            PropertyValues.of(PropertyTable.LOW_WATER, BLOCK + 1)
+                .with(PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN)
+                .with(PropertyTable.ZERO_NEW_BLOCKS, false)
+                .with(PropertyTable.READ_ONLY, false)
+                .with(PropertyTable.ERROR_IF_NO_SPACE, true)
+                .with(PropertyTable.NO_SPACE_TIMEOUT, 5L)
+                .with(PropertyTable.COMMIT_PERIOD, 30L)
+                .with(PropertyTable.AUTO_EXTEND, AutoExtend.ofStep(MIB, 64 * MIB)));
     assertThat(changed.dataSizeBytes()).isEqualTo(32 * MIB);
     assertThat(changed.metadataSizeBytes()).isEqualTo(4 * MIB);
     assertThat(changed.lowWaterBytes()).isEqualTo(2 * BLOCK);
@@ -200,9 +208,6 @@ class PoolHandleTest {
     assertThat(extension(2 * MIB, null).autoExtendMaximumBytes()).isEqualTo(64 * MIB);
     assertThat(extension(null, 32 * MIB).autoExtendStepBytes()).isEqualTo(2 * MIB);
     assertThat(extension(0L, null).autoExtendStepBytes()).isNull();
-    assertThatThrownBy(() ->
-            set(new SetPoolOptions("", -1L, null, null, null, null, null, null, null, null, null)))
-        .isInstanceOf(StorageException.InvalidArgument.class);
   }
 
   @Test

@@ -19,6 +19,10 @@ import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.Slow;
 import java.io.IOException;
@@ -73,12 +77,28 @@ class PoolPlanFaultInjectionTest {
         new Scenario(
             "roll back and use up",
             pool -> new Change.RollBack(pool.uuid("v"), pool.uuid("s"), false, "before")),
-        new Scenario("when full", pool -> new Change.SetErrorIfNoSpace(pool.pool(), false)),
-        new Scenario("discards", pool -> new Change.SetDiscards(pool.pool(), "nopassdown")),
+        new Scenario(
+            "when full",
+            pool -> Change.SetProperties.of(pool.pool(), PropertyTable.ERROR_IF_NO_SPACE, false)),
+        new Scenario(
+            "discards",
+            pool ->
+                Change.SetProperties.of(
+                    pool.pool(), PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN)),
         new Scenario(
             "extends itself",
             pool ->
-                new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(75, 25, true, 64 * MIB))),
+                Change.SetProperties.of(
+                    pool.pool(),
+                    PropertyTable.AUTO_EXTEND,
+                    AutoExtend.of(new AutoExtendRule(75, 25, true, 64 * MIB)))),
+        new Scenario(
+            "quota and limit",
+            pool ->
+                Change.SetProperties.ofVolume(
+                    pool.uuid("v"),
+                    PropertyValues.of(PropertyTable.QUOTA, 4 * MIB)
+                        .with(PropertyTable.MAX_IOPS, 500L))),
         new Scenario("rename", pool -> new Change.Rename(pool.uuid("v"), "new")),
         new Scenario("tags", pool -> new Change.SetTags(pool.uuid("v"), tags("a", "b"), tags())),
         new Scenario("trash", pool -> new Change.Trash(pool.uuid("s"), Duration.ofDays(1))),

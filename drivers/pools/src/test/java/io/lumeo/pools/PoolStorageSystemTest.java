@@ -18,7 +18,6 @@ import io.lumeo.block.StorageException.StalePlan;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
@@ -35,6 +34,11 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.storage.property.VolumeSettings;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolStatus;
@@ -178,7 +182,7 @@ class PoolStorageSystemTest {
             new Change.SetTags(pool.uuid("v"), tags("a"), tags()),
             new Change.Rename(pool.uuid("v"), "w"),
             new Change.ExtendPoolData(pool.pool(), 20 * MIB),
-            new Change.SetDiscards(pool.pool(), "ignore"));
+            Change.SetProperties.of(pool.pool(), PropertyTable.DISCARD, DiscardPolicy.IGNORE));
     for (var change : changes) {
       pool.apply(change);
       long after = sequence();
@@ -433,25 +437,47 @@ class PoolStorageSystemTest {
   @Test
   void autoExtendCanBeEnabled() throws Exception {
     var rule = new AutoExtendRule(75, 25, true, 64 * MIB);
-    var plan = pool.system.plan(new Change.SetAutoExtend(pool.pool(), rule));
+    var plan =
+        pool.system.plan(
+            Change.SetProperties.of(pool.pool(), PropertyTable.AUTO_EXTEND, AutoExtend.of(rule)));
     pool.apply(plan);
     assertThat(pool.system.inventory().pools().getFirst().autoExtend()).isEqualTo(rule);
-    assertThat(pool.system.plan(new Change.SetAutoExtend(pool.pool(), rule)).isEmpty()).isTrue();
-    pool.apply(new Change.SetAutoExtend(pool.pool(), null));
+    assertThat(
+            pool.system
+                .plan(
+                    Change.SetProperties.of(
+                        pool.pool(), PropertyTable.AUTO_EXTEND, AutoExtend.of(rule)))
+                .isEmpty())
+        .isTrue();
+    pool.apply(
+        Change.SetProperties.of(pool.pool(), PropertyTable.AUTO_EXTEND, new AutoExtend.Off()));
     assertThat(pool.system.inventory().pools().getFirst().autoExtend()).isNull();
-    assertThat(pool.system.plan(new Change.SetAutoExtend(pool.pool(), null)).isEmpty()).isTrue();
+    assertThat(
+            pool.system
+                .plan(
+                    Change.SetProperties.of(
+                        pool.pool(), PropertyTable.AUTO_EXTEND, new AutoExtend.Off()))
+                .isEmpty())
+        .isTrue();
     var unlimited = new AutoExtendRule(75, 25, true, null);
-    pool.apply(new Change.SetAutoExtend(pool.pool(), unlimited));
+    pool.apply(
+        Change.SetProperties.of(pool.pool(), PropertyTable.AUTO_EXTEND, AutoExtend.of(unlimited)));
     pool.apply(new Change.ExtendPoolData(pool.pool(), 48 * MIB));
     assertThat(pool.system.inventory().pools().getFirst().autoExtend()).isEqualTo(unlimited);
     assertRefused(
-        new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(75, 25, true, MIB)),
+        Change.SetProperties.of(
+            pool.pool(),
+            PropertyTable.AUTO_EXTEND,
+            AutoExtend.of(new AutoExtendRule(75, 25, true, MIB))),
         Refused.class,
         "use a larger maximum");
     assertRefused(
-        new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(100, 25, true, 64 * MIB)),
+        Change.SetProperties.of(
+            pool.pool(),
+            PropertyTable.AUTO_EXTEND,
+            AutoExtend.of(new AutoExtendRule(100, 25, true, 64 * MIB))),
         Refused.class,
-        "invalid threshold");
+        "is out of range");
   }
 
   // --- changing
@@ -517,28 +543,32 @@ class PoolStorageSystemTest {
 
   @Test
   void outOfSpaceBehaviorCanBeChanged() throws Exception {
-    var change = new Change.SetErrorIfNoSpace(pool.pool(), false);
+    var change = Change.SetProperties.of(pool.pool(), PropertyTable.ERROR_IF_NO_SPACE, false);
     var plan = pool.system.plan(change);
     pool.apply(plan);
-    assertThat(pool.system.inventory().pools().getFirst().options())
-        .extracting(
-            Pool.Options::discards, Pool.Options::zeroNewBlocks, Pool.Options::errorIfNoSpace)
-        .containsExactly("passdown", true, false);
+    assertThat(pool.system.inventory().pools().getFirst().properties().withoutDefaults())
+        .isEqualTo(PropertyValues.NONE);
     assertThat(pool.system.plan(change).isEmpty()).isTrue();
   }
 
   @Test
   void discardModeCanBeChangedAndUndone() throws Exception {
-    var plan = pool.system.plan(new Change.SetDiscards(pool.pool(), "nopassdown"));
+    var plan =
+        pool.system.plan(
+            Change.SetProperties.of(pool.pool(), PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN));
     pool.apply(plan);
     assertThat(pool.volumes.options().discard()).isEqualTo(DiscardMode.NO_PASSDOWN);
-    pool.apply(new Change.SetDiscards(pool.pool(), "ignore"));
+    pool.apply(Change.SetProperties.of(pool.pool(), PropertyTable.DISCARD, DiscardPolicy.IGNORE));
     assertThat(pool.system.inventory().pools().getFirst().supports(StorageCapability.TRIM))
         .isFalse();
-    assertThat(pool.system.plan(new Change.SetDiscards(pool.pool(), "ignore")).isEmpty()).isTrue();
-    pool.apply(new Change.SetDiscards(pool.pool(), "passdown"));
-    assertRefused(
-        new Change.SetDiscards(pool.pool(), "maybe"), Refused.class, "expected ignore, nopassdown");
+    assertThat(
+            pool.system
+                .plan(
+                    Change.SetProperties.of(
+                        pool.pool(), PropertyTable.DISCARD, DiscardPolicy.IGNORE))
+                .isEmpty())
+        .isTrue();
+    pool.apply(Change.SetProperties.of(pool.pool(), PropertyTable.DISCARD, DiscardPolicy.PASSDOWN));
   }
 
   @Test
@@ -723,7 +753,15 @@ class PoolStorageSystemTest {
 
   @Test
   void aQuotaOfNothingIsNoLimitFromTheStartToo() throws Exception {
-    pool.apply(new Change.CreateVolume(pool.pool(), "v", MIB, tags(), null, 0L, null));
+    pool.apply(
+        new Change.CreateVolume(
+            pool.pool(),
+            "v",
+            MIB,
+            tags(),
+            null,
+            null,
+            VolumeSettings.of(PropertyValues.of(PropertyTable.QUOTA, 0L))));
     assertThat(pool.volumes.get("v").quotaBytes()).isNull();
   }
 
@@ -731,18 +769,38 @@ class PoolStorageSystemTest {
   void aVolumeShowsItsAddressQuotaAndExternalOrigin() throws Exception {
     var base = Files.write(directory.resolve("base"), new byte[] {9}).toString();
     Files.write(Path.of(base), new byte[511], StandardOpenOption.APPEND);
-    pool.apply(new Change.CreateVolume(pool.pool(), "v", MIB, tags(), null, BLOCK, base));
+    pool.apply(
+        new Change.CreateVolume(
+            pool.pool(),
+            "v",
+            MIB,
+            tags(),
+            null,
+            base,
+            VolumeSettings.of(PropertyValues.of(PropertyTable.QUOTA, BLOCK))));
     assertThat(pool.read("v")).isEqualTo(9);
-    assertThat(pool.volume("v").attributes()).isEqualTo(new Volume.Attributes(null, BLOCK, base));
-    pool.apply(new Change.SetQuota(pool.uuid("v"), 0));
-    pool.apply(new Change.CreateClone(pool.uuid("v"), "c+d", true, tags(), 2 * BLOCK));
+    assertThat(pool.volume("v").attributes())
+        .isEqualTo(
+            new Volume.Attributes(null, PropertyValues.of(PropertyTable.QUOTA, BLOCK), base));
+    pool.apply(Change.SetProperties.of(pool.uuid("v"), PropertyTable.QUOTA, 0L));
+    pool.apply(
+        new Change.CreateClone(
+            pool.uuid("v"),
+            "c+d",
+            true,
+            tags(),
+            VolumeSettings.of(PropertyValues.of(PropertyTable.QUOTA, 2 * BLOCK)),
+            null));
     pool.exports.add(
         new NbdExportView(
             "v", "nbd+unix:///v?socket=/s", null, MIB, false, 0, List.of(), IoCountersView.NONE));
     assertThat(pool.volume("v").attributes())
-        .isEqualTo(new Volume.Attributes("nbd+unix:///v?socket=/s", null, base));
+        .isEqualTo(new Volume.Attributes("nbd+unix:///v?socket=/s", PropertyValues.NONE, base));
     assertThat(pool.volume("c+d").attributes())
-        .isEqualTo(new Volume.Attributes("nbd+unix:///c%2Bd?socket=/s", 2 * BLOCK, base));
+        .isEqualTo(
+            new Volume.Attributes(
+                "nbd+unix:///c%2Bd?socket=/s",
+                PropertyValues.of(PropertyTable.QUOTA, 2 * BLOCK), base));
   }
 
   @Test
@@ -775,8 +833,13 @@ class PoolStorageSystemTest {
   @Test
   void severalOptionsAreSetAtOnce() throws Exception {
     var change =
-        new Change.SetPoolOptions(
-            pool.pool(), BLOCK, "ignore", false, null, null, 5L, null, null, 9L, null);
+        Change.SetProperties.ofPool(
+            pool.pool(),
+            PropertyValues.of(PropertyTable.LOW_WATER, BLOCK)
+                .with(PropertyTable.DISCARD, DiscardPolicy.IGNORE)
+                .with(PropertyTable.ZERO_NEW_BLOCKS, false)
+                .with(PropertyTable.NO_SPACE_TIMEOUT, 5L)
+                .with(PropertyTable.COMMIT_PERIOD, 9L));
     pool.apply(change);
     assertThat(pool.volumes.options().commitPeriod()).hasSeconds(9);
     assertThat(pool.system.plan(change).isEmpty()).isTrue();

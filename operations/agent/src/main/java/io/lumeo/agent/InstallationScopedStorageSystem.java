@@ -113,10 +113,8 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
               c.sizeBytes(),
               tagged(c.tags()),
               c.keyFile(),
-              c.quotaBytes(),
               c.externalOrigin(),
-              c.options(),
-              c.access());
+              c.settings());
       case Change.BeginCopy c ->
           new Change.BeginCopy(
               c.pool(),

@@ -11,15 +11,15 @@ import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SamplePoolTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -246,9 +246,11 @@ class CapacityTest {
 
   @Test
   void provisionedSizeIncludesReplicas() {
-    var replicas = new VolumeOption(VolumeOption.REPLICAS, "", List.of("1", "2", "3"), "3");
     var traits =
-        RecordCopy.of(POOL.traits()).set(PoolTraits::volumeOptions).to(List.of(replicas)).build();
+        RecordCopy.of(POOL.traits())
+            .set(PoolTraits::properties)
+            .to(List.of(PropertyTable.REPLICAS))
+            .build();
     var cluster = RecordCopy.of(POOL).set(Pool::traits).to(traits).build();
     var twice =
         RecordCopy.of(volume("a", Volume.Kind.THIN, 1500, true))
@@ -261,10 +263,10 @@ class CapacityTest {
     assertThat(OverProvisioningRatio.of(inventory, cluster, 2000).provisionedBytes())
         .isEqualTo(3000);
     assertThat(OverProvisioningRatio.of(inventory, POOL, 2000).provisionedBytes()).isEqualTo(1500);
-    assertThat(traits.replicasFor(Map.of())).isEqualTo(3);
-    assertThat(traits.replicasFor(Map.of("replicas", "2"))).isEqualTo(2);
-    assertThat(traits.replicasFor(Map.of("replicas", "many"))).isEqualTo(3);
-    assertThat(POOL.traits().replicasFor(Map.of("replicas", "2"))).isEqualTo(1);
+    assertThat(traits.replicasFor(PropertyValues.NONE)).isEqualTo(3);
+    assertThat(traits.replicasFor(PropertyValues.of(PropertyTable.REPLICAS, 2L))).isEqualTo(2);
+    assertThat(POOL.traits().replicasFor(PropertyValues.of(PropertyTable.REPLICAS, 2L)))
+        .isEqualTo(1);
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.property.PropertyTable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
   void check(Change change) throws StorageException {
     var broken =
         switch (change) {
-          case Change.SetPoolOptions c when Boolean.TRUE.equals(c.readOnly()) ->
+          case Change.SetProperties c when c.properties().get(PropertyTable.READ_ONLY) ->
               all().stream().filter(status -> !status.attachment().source().readOnly()).toList();
           case Change.SendPoolMessage c -> deletedBy(c);
           default ->

@@ -12,6 +12,8 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,7 +64,7 @@ record FileSystemChangeExecutor(
     }
     var verb = trims ? "trim" : "grow";
     require(verb, trims ? writeObstacle() : growthObstacle());
-    if (trims && pool.options() != null && "ignore".equals(pool.options().discards())) {
+    if (trims && pool.properties().get(PropertyTable.DISCARD) == DiscardPolicy.IGNORE) {
       throw new StorageException.Refused(
           "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
               .formatted(pool.name()));

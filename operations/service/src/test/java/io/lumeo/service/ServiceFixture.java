@@ -11,6 +11,7 @@ import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,7 +97,7 @@ public abstract class ServiceFixture implements UserInteraction {
     return new VolumeService(context)
         .create(
             new VolumeSpec(
-                at("vg/thin"), name, 64 * MIB, List.of(), null, null, null, new TreeMap<>()));
+                at("vg/thin"), name, 64 * MIB, List.of(), null, null, PropertyValues.NONE));
   }
 
   protected void snapshot(String name) throws IOException {

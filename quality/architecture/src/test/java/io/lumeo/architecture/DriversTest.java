@@ -32,9 +32,8 @@ class DriversTest {
 
   /// Only those who store or serve a volume, and the backup format, know how they are encoded.
   @Test
-  void grantsAndLimitsAreTypedAboveTheDrivers() {
-    var codec =
-        "VolumeGrant.(in|tag)|IoLimitTags.(of|parse|isLimit)|VolumeAccessSettings.(encode|decode|isStoredIn)";
+  void grantsAndPropertiesAreTypedAboveTheDrivers() {
+    var codec = "VolumeGrant.(in|tag)|PropertyTags.(encode|decode)|VolumeSettings.encode";
     assertThat(
             ProductionCode.classes().stream()
                 .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
@@ -45,7 +44,15 @@ class DriversTest {
         .allMatch(name ->
             name.matches(
                 withNestedClasses(
-                    "(storage|pools|cluster)\\..*|.*\\.(PoolNbdExports|PoolMetricsExporter|RecoveryManifest)")));
+                    "(storage|pools|cluster)\\..*|.*\\.(PoolNbdExports|PoolMetricsExporter|RecoveryManifest|CliPoolCommandFormatter)")));
+  }
+
+  /// Other code reads the properties in a pool's traits.
+  @Test
+  void onlyDriversSelectPropertiesByTheKindOfSystem() {
+    onlyKnownTo(
+        "storage.property.Property.SystemKind",
+        "(storage.property|pools|lvm|ceph|cluster.driver)\\..*");
   }
 
   @Test

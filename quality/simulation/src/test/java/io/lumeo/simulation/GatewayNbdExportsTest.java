@@ -26,7 +26,9 @@ import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.nbd.writer.HolderRegistry;
 import io.lumeo.nbd.writer.NbdPeer;
 import io.lumeo.simulation.SimulatedCluster.Shape;
-import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -261,7 +263,16 @@ class GatewayNbdExportsTest {
 
     cluster.submit(
         new ClusterVolumeChange.Update(
-            "data", null, List.copyOf(IoLimitTags.of(limits)), List.of(), null, null));
+            "data",
+            null,
+            List.copyOf(
+                PropertyTags.encode(
+                    List.of(),
+                    PropertyValues.of(PropertyTable.MAX_IOPS, limits.maxIops())
+                        .with(PropertyTable.MAX_BANDWIDTH, limits.maxBytesPerSecond()))),
+            List.of(),
+            null,
+            null));
     cluster.runUntil("the next renewal", () -> open.getFirst().ioLimits().equals(limits));
     beside(() -> {
       try (var _ = open.getFirst();

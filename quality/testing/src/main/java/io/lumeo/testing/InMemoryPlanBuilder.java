@@ -10,6 +10,8 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -46,6 +48,11 @@ final class InMemoryPlanBuilder extends PlanBuilder<InMemoryPlanner.Effect, InMe
     }
     group = Objects.requireNonNullElse(group, volume.group);
     return volume;
+  }
+
+  @Override
+  protected List<Property<?>> supportedProperties() {
+    return List.of(PropertyTable.MAX_IOPS, PropertyTable.MAX_BANDWIDTH, PropertyTable.AUTO_EXTEND);
   }
 
   @Override

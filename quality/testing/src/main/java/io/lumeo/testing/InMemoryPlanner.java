@@ -6,13 +6,16 @@ import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.TrashPlanner;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValidator;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -50,7 +53,6 @@ final class InMemoryPlanner {
     capabilities().check(change);
     builder.checkContent(change);
     var trash = new TrashPlanner<>(builder);
-    VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshot(c);
       case Change.CreateClone c -> copy(c);
@@ -70,13 +72,12 @@ final class InMemoryPlanner {
       case Change.Rename c -> builder.rename(c).draft();
       case Change.SetTags c -> builder.setTags(c).draft();
       case Change.SetGrants c -> builder.setGrants(c).draft();
-      case Change.SetIoLimits c -> builder.setIoLimits(c).draft();
       case Change.Trash c -> trash.trash(c).draft();
       case Change.RestoreFromTrash c -> trash.restore(c).draft();
       case Change.Purge c -> trash.purge(c).draft();
       case Change.Delete c -> trash.delete(c).draft();
-      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
-      case Change.SetAutoExtend c -> setSelfExtension(c);
+      case Change.SetProperties c ->
+          c.isOfPool() ? setSelfExtension(c) : builder.setProperties(c).draft();
       default -> throw capabilities().unsupported(change);
     };
   }
@@ -118,9 +119,7 @@ final class InMemoryPlanner {
   // --- volumes and snapshots
 
   private Draft create(Change.CreateVolume change) throws StorageException {
-    if (change.keyFile() != null
-        || change.quotaBytes() != null
-        || change.externalOrigin() != null) {
+    if (change.keyFile() != null || change.externalOrigin() != null) {
       throw capabilities().unsupported(change);
     }
     var pool = pool(change.pool());
@@ -430,9 +429,21 @@ final class InMemoryPlanner {
         : Draft.of(volume.group, "activate " + volume.name, () -> volume.active = change.active());
   }
 
-  private Draft setSelfExtension(Change.SetAutoExtend change) throws StorageException {
-    var pool = pool(change.pool());
+  private Draft setSelfExtension(Change.SetProperties change) throws StorageException {
+    var pool = pool(change.target());
+    if (change.properties().isEmpty()) {
+      return Draft.nothing(pool.group);
+    }
+    if (store.lacking.contains(StorageCapability.AUTO_EXTEND)) {
+      throw PropertyValidator.unsupported(PropertyTable.AUTO_EXTEND);
+    }
+    var rule =
+        switch (change.properties().get(PropertyTable.AUTO_EXTEND)) {
+          case AutoExtend.Off _ -> null;
+          case AutoExtend.ByPercent by -> by.toRule();
+          case AutoExtend.BySize _, AutoExtend.UpTo _ -> throw capabilities().unsupported(change);
+        };
     return Draft.of(
-        pool.group, "let the system extend " + pool.name, () -> pool.selfExtension = change.rule());
+        pool.group, "let the system extend " + pool.name, () -> pool.selfExtension = rule);
   }
 }

@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
@@ -46,6 +50,15 @@ public final class RecordSamples {
           Map.entry(Duration.class, List.of(Duration.ofMinutes(90))),
           Map.entry(
               MemorySegment.class, List.of(MemorySegment.ofArray(new byte[] {1, 2, 3}).asSlice(1))),
+          Map.entry(
+              PropertyValues.class,
+              List.of(
+                  PropertyValues.NONE,
+                  PropertyValues.of(PropertyTable.QUOTA, 1L << 40)
+                      .with(PropertyTable.MAX_IOPS, 500L)
+                      .with(PropertyTable.REPLICAS, 2L),
+                  PropertyValues.of(PropertyTable.QUOTA, 0L)
+                      .with(PropertyTable.DISCARD, DiscardPolicy.IGNORE))),
           Map.entry(Path.class, List.of(Path.of("/a/b"))));
 
   /// The records being generated, tracked to prevent infinite recursion.
@@ -69,6 +82,7 @@ public final class RecordSamples {
 
   private List<?> values(Type type) {
     return switch (type) {
+      case ParameterizedType key when key.getRawType() == Property.class -> PropertyTable.all();
       case ParameterizedType generic -> containers(generic);
       case Class<?> scalar when SCALARS.containsKey(scalar) ->
           SCALARS.getOrDefault(scalar, List.of());

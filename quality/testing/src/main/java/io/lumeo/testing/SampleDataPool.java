@@ -6,6 +6,7 @@ import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -47,7 +48,7 @@ public final class SampleDataPool {
         List.of(
             RecordCopy.of(db)
                 .set(Volume::attributes)
-                .to(new Volume.Attributes(null, null, null, null, "data", null))
+                .to(new Volume.Attributes(null, PropertyValues.NONE, null, null, "data", null))
                 .build()),
         List.of(),
         List.of());

@@ -39,7 +39,7 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
     var withoutAliasOrDamage =
         new Volume.Attributes(
             old.address(),
-            old.quotaBytes(),
+            old.properties(),
             old.externalOrigin(),
             old.exclusiveBytes(),
             old.dataPool(),

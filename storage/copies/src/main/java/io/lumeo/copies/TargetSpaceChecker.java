@@ -8,8 +8,8 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
-import java.util.Map;
 
 /// Checks free space in the target pool before writing, since a full pool stops every volume in it
 /// and other clients write there too.
@@ -69,7 +69,7 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   /// Assumes default volume options, with which copies are created.
   private long requiredBytes(List<VolumeRange> extents) {
     return VolumeRange.coveredBytes(extents, pool.unitBytes())
-        * pool.traits().replicasFor(Map.of());
+        * pool.traits().replicasFor(PropertyValues.NONE);
   }
 
   private void check(List<VolumeRange> extents, SpaceUsage data) throws OutOfSpace {

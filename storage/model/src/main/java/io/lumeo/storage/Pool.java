@@ -1,7 +1,10 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Optional;
@@ -12,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// A thin pool or volume group.
 ///
 /// @param uuid its permanent identity; names may change
-/// @param traits its fixed properties, as its driver declares them
+/// @param traits its fixed characteristics, as its driver declares them
 /// @param parent the UUID of the pool that provides its space (a thin pool's volume group), or null
 /// @param data data usage; for a volume group, the allocated space
 /// @param metadata metadata usage, or null if it has no metadata space
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///   which it was created
 /// @param autoExtend the system's own auto-extend rule, or null
 /// @param layout the layout of its data in its volume group
-/// @param options how a thin pool treats discards and writes; null for a volume group
+/// @param properties the values that its system reports, including defaults
 /// @param usable the space in bytes of client data if `data` includes replicas and reserves;
 ///   otherwise null
 /// @param dataFile the file that stores its data, or null if that is not a file
@@ -41,7 +44,7 @@ public record Pool(
     HealthStatus health,
     Set<StorageCapability> capabilities,
     RaidLayout layout,
-    @Nullable Options options,
+    @JsonFields(PropertyForms.OfPool.class) PropertyValues properties,
     @Nullable SpaceUsage usable,
     @Nullable BackingFile dataFile,
     @Nullable BackingFile metadataFile,
@@ -77,7 +80,7 @@ public record Pool(
       HealthStatus health,
       Set<StorageCapability> capabilities,
       RaidLayout layout,
-      @Nullable Options options,
+      PropertyValues properties,
       @Nullable SpaceUsage usable) {
     this(
         uuid,
@@ -93,14 +96,14 @@ public record Pool(
         health,
         capabilities,
         layout,
-        options,
+        properties,
         usable,
         null,
         null,
         null);
   }
 
-  /// A linear pool without options.
+  /// A linear pool without properties.
   public Pool(
       String uuid,
       String name,
@@ -128,7 +131,7 @@ public record Pool(
         health,
         capabilities,
         RaidLayout.LINEAR,
-        null,
+        PropertyValues.NONE,
         null);
   }
 
@@ -140,30 +143,6 @@ public record Pool(
   /// @param maximumBytes the size limit, or null
   public record AutoExtendRule(
       int thresholdPercent, int stepPercent, boolean monitored, @Nullable Long maximumBytes) {}
-
-  /// The settings of a thin pool; null where its system lacks one. See
-  /// [io.lumeo.storage.plan.Change.SetPoolOptions] for their meaning.
-  ///
-  /// @param discards `ignore`, `nopassdown` or `passdown`
-  /// @param zeroNewBlocks whether a block is zeroed when it is provisioned
-  /// @param errorIfNoSpace whether a write to a full pool fails immediately instead of waiting
-  public record Options(
-      String discards,
-      boolean zeroNewBlocks,
-      boolean errorIfNoSpace,
-      @Nullable Long lowWaterBytes,
-      @Nullable Boolean readOnly,
-      @Nullable Long noSpaceTimeoutSeconds,
-      @Nullable Long autoExtendStepBytes,
-      @Nullable Long autoExtendMaximumBytes,
-      @Nullable Long commitPeriodSeconds,
-      @Nullable Boolean reserveSpace) {
-
-    /// Only the features of dm-thin.
-    public Options(String discards, boolean zeroNewBlocks, boolean errorIfNoSpace) {
-      this(discards, zeroNewBlocks, errorIfNoSpace, null, null, null, null, null, null, null);
-    }
-  }
 
   /// The data space that the pool really has: less than [#data] if the disk under a sparse file
   /// lacks the space, and more if the pool extends that file by itself. Everything that shows free

@@ -1,15 +1,18 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.SnapshotNamingRules;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The fixed properties of a pool, declared by its driver. Code above the drivers depends only on
-/// these and on [capabilities][StorageCapability], so a new kind of pool needs no change there.
+/// The fixed characteristics of a pool, declared by its driver. Code above the drivers depends only
+/// on these and on [capabilities][StorageCapability], so a new kind of pool needs no change there.
 ///
 /// @param term the system's term for such a pool, for display only: `volume group`
 /// @param thin whether space is allocated on write, so that the pool can be over-provisioned and
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param metadataLimitBytes the maximum metadata size, or null if there is no known limit
 /// @param hiddenMetadataReserve whether its metadata can run out while some still shows as free
 /// @param snapshotLimits null if snapshots are allowed regardless of usage
-/// @param volumeOptions the options of new volumes, apart from name and size
+/// @param properties those that can be set for the pool and its volumes
 /// @param dataPool the UUID of the pool that stores its new volumes' data; null for this pool
 /// @param sharing the space that it shares with other pools of its system, apart from a parent
 public record PoolTraits(
@@ -30,7 +33,7 @@ public record PoolTraits(
     @Nullable SnapshotLimits snapshotLimits,
     SnapshotNamingRules snapshotNames,
     PoolRemedies remedies,
-    List<VolumeOption> volumeOptions,
+    @JsonFields(PropertyForms.Supported.class) List<Property<?>> properties,
     @Nullable String dataPool,
     SpaceSharing sharing) {
   /// The space that pools share, which a system-wide total must count only once.
@@ -43,7 +46,7 @@ public record PoolTraits(
     ALL_SPACE
   }
 
-  /// The traits of a pool without shared space or volume options.
+  /// The traits of a pool without shared space or properties.
   public PoolTraits(
       String term,
       boolean thin,
@@ -76,21 +79,17 @@ public record PoolTraits(
 
   /// The number of pool bytes used per byte of this volume.
   public int replicasOf(Volume volume) {
-    return replicasOption().isPresent() ? volume.layout().copies() : 1;
+    return supports(PropertyTable.REPLICAS) ? volume.layout().copies() : 1;
   }
 
-  /// Like [#replicasOf], for a new volume with these options. An invalid value counts as the
-  /// default; the driver rejects it later.
-  public int replicasFor(Map<String, String> options) {
-    return replicasOption()
-        .map(it ->
-            it.choices().contains(it.valueIn(options)) ? it.valueIn(options) : it.defaultValue())
-        .map(Integer::parseInt)
-        .orElse(1);
+  /// Like [#replicasOf], for a new volume with these properties.
+  public int replicasFor(PropertyValues values) {
+    return supports(PropertyTable.REPLICAS) ? values.get(PropertyTable.REPLICAS).intValue() : 1;
   }
 
-  private Optional<VolumeOption> replicasOption() {
-    return volumeOptions.stream().filter(it -> it.name().equals(VolumeOption.REPLICAS)).findFirst();
+  /// Whether a property can be set for the pool or its volumes.
+  public boolean supports(Property<?> property) {
+    return properties.contains(property);
   }
 
   /// The term as one word, for JSON and tables: `volume-group`. For display only.

@@ -51,7 +51,7 @@ public record UsageSample(
         health,
         pool.capabilities(),
         pool.layout(),
-        pool.options(),
+        pool.properties(),
         pool.usable(),
         dataFile,
         metadataFile,

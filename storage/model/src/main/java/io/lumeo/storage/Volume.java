@@ -1,15 +1,17 @@
 package io.lumeo.storage;
 
-import io.lumeo.block.IoLimits;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -51,11 +53,11 @@ public record Volume(
     RaidLayout layout,
     Attributes attributes) {
 
-  /// The optional attributes of a volume; each is null if absent.
+  /// The optional attributes of a volume; each but `properties` is null if absent.
   ///
   /// @param address the address for clients: an NBD URI while it is served, an
   ///   [io.lumeo.storage.naming.RbdAddress], or a device path
-  /// @param quotaBytes the maximum pool space that it may use
+  /// @param properties those that its driver does not store in tags; see [Volume#properties]
   /// @param externalOrigin the file or device that backs its unwritten ranges
   /// @param exclusiveBytes the space that deleting it alone would free, if its system tracks that
   /// @param dataPool the UUID of the pool that stores its data, if that is not its own pool
@@ -66,7 +68,7 @@ public record Volume(
   /// @param holders null if it has none, or its system does not record them
   public record Attributes(
       @Nullable String address,
-      @Nullable Long quotaBytes,
+      @JsonFields(PropertyForms.Listed.class) PropertyValues properties,
       @Nullable String externalOrigin,
       @Nullable Long exclusiveBytes,
       @Nullable String dataPool,
@@ -78,14 +80,14 @@ public record Volume(
     /// Attributes without an alias.
     public Attributes(
         @Nullable String address,
-        @Nullable Long quotaBytes,
+        PropertyValues properties,
         @Nullable String externalOrigin,
         @Nullable Long exclusiveBytes,
         @Nullable String dataPool,
         @Nullable Long sequence) {
       this(
           address,
-          quotaBytes,
+          properties,
           externalOrigin,
           exclusiveBytes,
           dataPool,
@@ -98,22 +100,22 @@ public record Volume(
     /// Attributes without a separate data pool.
     public Attributes(
         @Nullable String address,
-        @Nullable Long quotaBytes,
+        PropertyValues properties,
         @Nullable String externalOrigin,
         @Nullable Long exclusiveBytes) {
-      this(address, quotaBytes, externalOrigin, exclusiveBytes, null, null);
+      this(address, properties, externalOrigin, exclusiveBytes, null, null);
     }
 
     /// Attributes without a known exclusive size.
     public Attributes(
-        @Nullable String address, @Nullable Long quotaBytes, @Nullable String externalOrigin) {
-      this(address, quotaBytes, externalOrigin, null);
+        @Nullable String address, PropertyValues properties, @Nullable String externalOrigin) {
+      this(address, properties, externalOrigin, null);
     }
 
     private Attributes withAlias(@Nullable String alias) {
       return new Attributes(
           address,
-          quotaBytes,
+          properties,
           externalOrigin,
           exclusiveBytes,
           dataPool,
@@ -124,7 +126,7 @@ public record Volume(
     }
   }
 
-  /// A volume that is addressed by its device path, without a quota or an external origin.
+  /// A volume that is addressed by its device path, without properties or an external origin.
   public Volume(
       String uuid,
       String name,
@@ -161,7 +163,7 @@ public record Volume(
         health,
         capabilities,
         layout,
-        new Attributes(active ? path : null, null, null));
+        new Attributes(active ? path : null, PropertyValues.NONE, null));
   }
 
   /// A linear volume.
@@ -227,9 +229,9 @@ public record Volume(
     return VolumeGrant.in(tags);
   }
 
-  /// The limits that its NBD server enforces.
-  public IoLimits ioLimits() {
-    return IoLimitTags.parse(tags);
+  /// The values of its properties that differ from their defaults.
+  public PropertyValues properties() {
+    return attributes.properties().with(PropertyTags.decode(tags));
   }
 
   /// Whether one of its holders is a guest that connects over TLS.

@@ -152,7 +152,7 @@ public class InventoryTest {
         base.snapshotLimits(),
         base.snapshotNames(),
         base.remedies(),
-        base.volumeOptions(),
+        base.properties(),
         dataPool,
         sharing);
   }

@@ -12,6 +12,9 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +48,7 @@ class ModelValueTypesTest {
         of -> new Change.AddDevices(of, List.of("/dev/sdb")),
         of -> new Change.RollBack(of, "s", true, null),
         Change.Trim::new,
-        of -> new Change.SetDiscards(of, "passdown"),
+        of -> Change.SetProperties.of(of, PropertyTable.DISCARD, DiscardPolicy.PASSDOWN),
         of -> new Change.Activate(of, true),
         of -> new Change.Unlock(of, "/etc/keys/n"),
         Change.Lock::new,
@@ -54,7 +57,11 @@ class ModelValueTypesTest {
         of -> new Change.Trash(of, Duration.ofDays(7)),
         Change.RestoreFromTrash::new,
         Change.Purge::new,
-        of -> new Change.SetAutoExtend(of, new Pool.AutoExtendRule(70, 20, true, null)),
+        of ->
+            Change.SetProperties.of(
+                of,
+                PropertyTable.AUTO_EXTEND,
+                AutoExtend.of(new Pool.AutoExtendRule(70, 20, true, null))),
         of -> new Change.RestoreGroupMetadata(of, "b"));
   }
 

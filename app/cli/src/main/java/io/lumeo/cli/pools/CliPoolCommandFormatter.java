@@ -1,7 +1,6 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.pools.PoolAction;
-import io.lumeo.pools.PoolAction.AutoExtend;
 import io.lumeo.pools.PoolAction.Clone;
 import io.lumeo.pools.PoolAction.Configure;
 import io.lumeo.pools.PoolAction.CreateVolume;
@@ -21,7 +20,9 @@ import io.lumeo.pools.PoolAction.UndoCreate;
 import io.lumeo.pools.PoolCommandFormatter;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -48,16 +49,16 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
       case CreateVolume a -> {
         var arguments =
             tagged(a.tags(), List.of("volume", "create", a.name(), Long.toString(a.sizeBytes())));
-        option(arguments, "--quota", a.quotaBytes());
+        option(arguments, "-O", a.quotaBytes() == null ? null : quota(a.quotaBytes()));
         option(arguments, "--external-origin", a.externalOrigin());
         yield arguments;
       }
       case Snapshots a -> snapshotArguments(a.snapshots());
-      // No command gives a clone a quota.
-      case Clone a ->
-          a.quotaBytes() == null
-              ? tagged(a.tags(), List.of("volume", "clone", a.origin(), a.name()))
-              : List.of();
+      case Clone a -> {
+        var arguments = tagged(a.tags(), List.of("volume", "clone", a.origin(), a.name()));
+        option(arguments, "-O", a.quotaBytes() == null ? null : quota(a.quotaBytes()));
+        yield arguments;
+      }
       case UndoCreate a -> deleteArguments(a.snapshot(), a.name());
       case Delete a when VolumeTags.isInTrash(a.tags()) ->
           List.of("trash", "purge", a.name(), "--yes");
@@ -66,7 +67,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
           List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()), "--yes");
       case Resize a -> List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()));
       case Quota a ->
-          List.of("volume", "set", a.name(), "--quota", Objects.toString(a.bytes(), "0"));
+          List.of("volume", "set", a.name(), quota(Objects.requireNonNullElse(a.bytes(), 0L)));
       case Freeze _, Relabel _ -> List.of();
       case RollBack a ->
           List.of("snapshot", "rollback", a.name(), "--to", a.snapshot(), "--yes", "--no-safety");
@@ -74,14 +75,8 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
       case ExtendData a -> List.of("pool", "extend", "--data-size", Long.toString(a.sizeBytes()));
       case ExtendMetadata a ->
           List.of("pool", "extend", "--meta-size", Long.toString(a.sizeBytes()));
-      case Configure a -> optionArguments(a.options());
-      case AutoExtend a -> {
-        var arguments = new ArrayList<>(List.of("pool", "set"));
-        option(arguments, "--auto-extend-at", a.thresholdPercent());
-        option(arguments, "--auto-extend-step", a.stepPercent() + "%");
-        option(arguments, "--auto-extend-max", a.maximumBytes());
-        yield arguments;
-      }
+      case Configure a ->
+          Stream.concat(Stream.of("pool", "set"), a.properties().assignments().stream()).toList();
       case PoolAction.ClearErrors _ -> List.of("pool", "clear-errors");
       case PoolAction.ResolveDamage _, PoolAction.SetHolders _ -> List.of();
       case Message a -> List.of("pool", "message", a.text());
@@ -104,22 +99,8 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
     return List.of(isSnapshot ? "snapshot" : "volume", "delete", name, "--now", "--yes");
   }
 
-  private static List<String> optionArguments(Change.SetPoolOptions options) {
-    var arguments = new ArrayList<>(List.of("pool", "set"));
-    option(
-        arguments,
-        "--discard",
-        "nopassdown".equals(options.discards()) ? "no-passdown" : options.discards());
-    option(arguments, "--low-water", options.lowWaterBytes());
-    option(arguments, "--auto-extend-step", options.autoExtendStepBytes());
-    option(arguments, "--auto-extend-max", options.autoExtendMaximumBytes());
-    option(arguments, "--zero-new-blocks", options.zeroNewBlocks());
-    option(arguments, "--error-if-no-space", options.errorIfNoSpace());
-    option(arguments, "--no-space-timeout", options.noSpaceTimeoutSeconds());
-    option(arguments, "--reserve-space", options.reserveSpace());
-    option(arguments, "--commit-period", options.commitPeriodSeconds());
-    option(arguments, "--read-only", options.readOnly());
-    return arguments;
+  private static String quota(long bytes) {
+    return PropertyValues.of(PropertyTable.QUOTA, bytes).toString();
   }
 
   private static void option(List<String> arguments, String name, @Nullable Object value) {
@@ -131,7 +112,11 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
   private static List<String> tagged(Collection<String> tags, List<String> arguments) {
     var all = new ArrayList<>(arguments);
     // The command adds reserved tags automatically and rejects them as user input.
-    new TreeSet<>(VolumeTags.withoutReserved(tags)).forEach(tag -> option(all, "--tag", tag));
+    new TreeSet<>(VolumeTags.withoutReserved(tags))
+        .stream()
+            .filter(tag -> !PropertyTags.isProperty(tag))
+            .forEach(tag -> option(all, "--tag", tag));
+    PropertyTags.decode(tags).assignments().forEach(value -> option(all, "-O", value));
     return all;
   }
 }

@@ -1,8 +1,16 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.storage.PoolSettingOptions;
+import io.lumeo.cli.storage.PropertyArguments;
 import io.lumeo.service.pool.PoolSpec;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -51,17 +59,39 @@ public final class PoolFormatOptions {
 
   @Mixin PoolSettingOptions settings = new PoolSettingOptions();
 
-  /// Whether the pool is asked to be read-only.
+  @Option(
+      names = {"-O", "--option"},
+      paramLabel = "PROPERTY=VALUE",
+      completionCandidates = PropertyArguments.PoolAssignments.class,
+      description = "Set a property of a new pool, such as auto-extend=on; repeatable.")
+  List<String> assignments = new ArrayList<>();
+
+  /// Whether `--read-only` is given.
   public boolean isReadOnly() {
-    return settings.isReadOnly();
+    return settings.values().get(PropertyTable.READ_ONLY);
   }
 
-  public PoolSpec spec() {
+  /// The pool that the options describe.
+  ///
+  /// @throws StorageException.InvalidArgument if a property is invalid
+  public PoolSpec spec() throws StorageException.InvalidArgument {
+    var aliases =
+        settings
+            .values()
+            .with(
+                PropertyTable.AUTO_EXTEND,
+                AutoExtend.ofStep(bytes(autoExtendStep), bytes(autoExtendMaximum)));
+    var values = PropertyArguments.parse(Property.Scope.POOL, assignments, aliases);
     return new PoolSpec(
-        dataSize == null ? null : dataSize.bytes(),
+        bytes(dataSize),
         metadataSize == null ? 0 : metadataSize.bytes(),
         blockSize.bytes(),
-        skipBlockZeroing,
-        settings.change(autoExtendStep, autoExtendMaximum));
+        skipBlockZeroing
+            ? PropertyValues.of(PropertyTable.ZERO_NEW_BLOCKS, false).with(values)
+            : values);
+  }
+
+  private static @Nullable Long bytes(@Nullable ByteSize size) {
+    return size == null ? null : size.bytes();
   }
 }

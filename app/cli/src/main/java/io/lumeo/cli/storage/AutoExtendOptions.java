@@ -3,6 +3,8 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.storage.property.AutoExtend;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -54,12 +56,25 @@ final class AutoExtendOptions {
     return disable;
   }
 
-  /// Whether the options concern a pool's percentage rule, and not only its fixed step or maximum.
-  boolean setsPercentageRule() {
-    return disable
-        || thresholdPercent != null
-        || step instanceof SizeOrPercent.Percent
-        || (enable && step == null);
+  /// The value of a pool's property for which the options stand; null if none is given.
+  @Nullable AutoExtend toProperty() throws StorageException {
+    if (disables() || Objects.equals(thresholdPercent, 0)) {
+      return new AutoExtend.Off();
+    }
+    int threshold =
+        Objects.requireNonNullElse(thresholdPercent, AutoExtend.DEFAULT_THRESHOLD_PERCENT);
+    return switch (step) {
+      case SizeOrPercent.Percent(var percent) ->
+          new AutoExtend.ByPercent(threshold, percent, maximumBytes());
+      case SizeOrPercent.Bytes(var bytes) ->
+          thresholdPercent == null
+              ? AutoExtend.ofStep(bytes, maximumBytes())
+              : new AutoExtend.BySize(threshold, bytes, maximumBytes());
+      case null ->
+          enable || thresholdPercent != null
+              ? new AutoExtend.ByPercent(threshold, AutoExtend.DEFAULT_STEP_PERCENT, maximumBytes())
+              : AutoExtend.ofStep(null, maximumBytes());
+    };
   }
 
   @Nullable Long maximumBytes() {

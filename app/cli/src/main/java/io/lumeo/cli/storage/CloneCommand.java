@@ -6,7 +6,9 @@ import io.lumeo.cli.TagOptions;
 import io.lumeo.service.volume.CloneSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,7 +39,7 @@ final class CloneCommand implements Callable<Integer> {
   private boolean inactive;
 
   @Mixin private TagOptions tags = new TagOptions();
-  @Mixin private DriverOptions driverOptions = new DriverOptions();
+  @Mixin private VolumePropertyOptions properties = new VolumePropertyOptions();
 
   CloneCommand(CliSession session) {
     this.session = session;
@@ -45,7 +47,13 @@ final class CloneCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var wanted = new CloneSpec(origin, name, !inactive, tags.list(), null, driverOptions.values());
+    var wanted =
+        new CloneSpec(
+            origin,
+            name,
+            !inactive,
+            tags.list(),
+            properties.values(List.of(), PropertyValues.NONE));
     return session.print(options, new VolumeService(session.context(options)).createClone(wanted));
   }
 }

@@ -18,6 +18,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,14 +122,15 @@ final class HostInventoryCommands {
                 Objects.requireNonNullElse(
                     host.usageLevels().get(pool.uuid()),
                     JsonRecordMapper.enumName(pool.health().state()))),
-        option("DISCARDS", Pool.Options::discards),
-        option("ZERO", options -> options.zeroNewBlocks() ? "yes" : "no"),
-        option("WHEN FULL", options -> options.errorIfNoSpace() ? "error" : "queue"),
+        option("DISCARDS", PropertyTable.DISCARD, PropertyTable.DISCARD.type()::format),
+        option("ZERO", PropertyTable.ZERO_NEW_BLOCKS, zeroes -> zeroes ? "yes" : "no"),
+        option("WHEN FULL", PropertyTable.ERROR_IF_NO_SPACE, fails -> fails ? "error" : "queue"),
         Column.text("UUID", Pool::uuid).ifWide());
   }
 
-  private static Column<Pool> option(String title, Function<Pool.Options, String> word) {
-    return Column.text(title, pool -> pool.options() == null ? null : word.apply(pool.options()));
+  private static <T> Column<Pool> option(
+      String title, Property<T> property, Function<T, String> word) {
+    return Column.text(title, pool -> pool.properties().find(property).map(word).orElse(null));
   }
 
   private static @Nullable String selfExtension(Pool pool) {

@@ -6,12 +6,14 @@ import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.PoolRow;
 import io.lumeo.service.pool.PoolService;
+import io.lumeo.service.pool.PropertyService;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,36 +143,71 @@ final class PoolCommands {
   }
 
   @Command(
+      name = "get",
+      description = "Show the properties of a pool, and the source of each value.")
+  void get(
+      @Mixin StorageSystemOptions options,
+      @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL) @Nullable String pool,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "PROPERTY",
+              completionCandidates = PropertyArguments.PoolNames.class,
+              description = "Show only one of: ${COMPLETION-CANDIDATES}.")
+          @Nullable String property)
+      throws IOException {
+    boolean omitsPool = property == null && pool != null && PropertyTable.find(pool).isPresent();
+    PropertyArguments.print(
+        session.printer(options),
+        new PropertyService(session.context(options))
+            .ofPool(address(omitsPool ? null : pool), omitsPool ? pool : property));
+  }
+
+  @Command(
       name = "set",
       description = {
-        "Change the settings of a thin pool.",
-        "Give --auto-extend-at and a step in percent together; an omitted one gets its initial value. A pool with a fixed --auto-extend-step, such as 10G, grows at its --low-water mark.",
-        "--read-only takes effect the next time the pool is opened."
+        "Change the properties of a thin pool.",
+        "'lumeo pool get -o wide' describes them. If one value is invalid, nothing changes.",
+        "auto-extend is off, on, or parts of at:80%%,step:20%%,max:1T. A step such as 10G without 'at' is added at the low-water mark. The --auto-extend options set the same parts."
       })
   int set(
       @Mixin CliChangeOptions options,
-      @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
-          @Nullable StorageAddress address,
+      @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL) @Nullable String pool,
+      @Parameters(
+              arity = "0..*",
+              paramLabel = "PROPERTY=VALUE",
+              completionCandidates = PropertyArguments.PoolAssignments.class,
+              description = "Such as auto-extend=on; the value 'default' resets one.")
+          @Nullable List<String> assignments,
       @Mixin PoolSettingOptions settings,
       @Mixin AutoExtendOptions autoExtend)
       throws IOException {
-    var fixedStep =
-        autoExtend.step instanceof SizeOrPercent.Bytes(long bytes) ? new ByteSize(bytes) : null;
-    var change = settings.change(fixedStep, autoExtend.maximum);
-    var pools = new PoolService(session.context(options));
-    var pool = StorageCommandRegistry.orDefault(address);
-    if (autoExtend.setsPercentageRule()) {
-      int threshold =
-          autoExtend.disables() ? 0 : Objects.requireNonNullElse(autoExtend.thresholdPercent, 80);
-      int step = autoExtend.step instanceof SizeOrPercent.Percent(int percent) ? percent : 20;
-      return session.print(options, pools.autoExtend(pool, change, threshold, step));
+    var all = new ArrayList<>(Objects.requireNonNullElse(assignments, List.<String>of()));
+    boolean omitsPool = pool != null && pool.matches("[\\w-]+=.*");
+    if (omitsPool) {
+      all.addFirst(pool);
     }
-    var description = settings.describe(fixedStep, autoExtend.maximum);
-    if (description.isEmpty()) {
+    var values =
+        PropertyArguments.parse(
+            Property.Scope.POOL,
+            all,
+            settings.values().with(PropertyTable.AUTO_EXTEND, autoExtend.toProperty()));
+    if (values.isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "nothing to set; see 'lumeo pool set --help' for the settings");
+          "nothing to set; specify PROPERTY=VALUE, which 'lumeo pool get' lists");
     }
-    return session.print(options, pools.configure(pool, change, "set " + description));
+    return session.print(
+        options,
+        new PoolService(session.context(options)).set(address(omitsPool ? null : pool), values));
+  }
+
+  /// The optional first argument is read as text, because it may be a property instead.
+  private static StorageAddress address(@Nullable String pool)
+      throws StorageException.InvalidArgument {
+    try {
+      return StorageCommandRegistry.orDefault(pool == null ? null : StorageAddress.parse(pool));
+    } catch (IllegalArgumentException e) {
+      throw new StorageException.InvalidArgument("POOL: " + e.getMessage());
+    }
   }
 
   @Command(

@@ -1,16 +1,15 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.ByteSize;
-import io.lumeo.service.pool.PoolUpdateRequest;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Locale;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/// The options for pool settings, shared by `pool create` and `pool set`.
+/// The options that are aliases of pool properties, shared by `pool create` and `pool set`.
 public final class PoolSettingOptions {
   /// Called by picocli.
   public PoolSettingOptions() {}
@@ -18,23 +17,22 @@ public final class PoolSettingOptions {
   @Option(
       names = "--low-water",
       paramLabel = "SIZE",
-      description =
-          "Raise a low-space event when free space falls below this size (initially none).")
+      description = "Same as the property low-water.")
   private @Nullable ByteSize lowWater;
 
   @Option(
       names = "--discard",
       paramLabel = "MODE",
       converter = DiscardModeConverter.class,
-      description = "Discard mode: passdown, no-passdown or ignore (initially passdown).")
-  private @Nullable String discard;
+      description = "Same as the property discard.")
+  private @Nullable DiscardPolicy discard;
 
   @Option(
       names = "--zero-new-blocks",
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Zero-fill new blocks that are only partly written (initially true).")
+      description = "Same as the property zero-new-blocks.")
   private @Nullable Boolean zeroNewBlocks;
 
   @Option(
@@ -42,14 +40,13 @@ public final class PoolSettingOptions {
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Fail writes instead of queuing them when the pool is full (initially false).")
+      description = "Same as the property error-if-no-space.")
   private @Nullable Boolean errorIfNoSpace;
 
   @Option(
       names = "--no-space-timeout",
       paramLabel = "SECONDS",
-      description =
-          "Seconds that writes wait for space in a full pool; 0 for no limit (initially 60).")
+      description = "Same as the property no-space-timeout.")
   private @Nullable Long noSpaceTimeoutSeconds;
 
   @Option(
@@ -57,13 +54,13 @@ public final class PoolSettingOptions {
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Keep the whole data file allocated on its disk (initially false).")
+      description = "Same as the property reserve-space.")
   private @Nullable Boolean reserveSpace;
 
   @Option(
       names = "--commit-period",
       paramLabel = "SECONDS",
-      description = "Seconds between automatic metadata commits, 1 to 300 (initially 1).")
+      description = "Same as the property commit-period.")
   private @Nullable Long commitPeriodSeconds;
 
   @Option(
@@ -71,75 +68,31 @@ public final class PoolSettingOptions {
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Never write to the pool (initially false).")
+      description = "Same as the property read-only.")
   private @Nullable Boolean readOnly;
 
-  /// Whether the pool is asked to be read-only.
-  public boolean isReadOnly() {
-    return readOnly != null && readOnly;
+  /// The values of the options that are given.
+  public PropertyValues values() {
+    return PropertyValues.NONE
+        .with(PropertyTable.LOW_WATER, lowWater == null ? null : lowWater.bytes())
+        .with(PropertyTable.DISCARD, discard)
+        .with(PropertyTable.ZERO_NEW_BLOCKS, zeroNewBlocks)
+        .with(PropertyTable.ERROR_IF_NO_SPACE, errorIfNoSpace)
+        .with(PropertyTable.NO_SPACE_TIMEOUT, noSpaceTimeoutSeconds)
+        .with(PropertyTable.RESERVE_SPACE, reserveSpace)
+        .with(PropertyTable.COMMIT_PERIOD, commitPeriodSeconds)
+        .with(PropertyTable.READ_ONLY, readOnly);
   }
 
-  /// Parses a discard mode. Also accepts LVM's spelling `nopassdown`.
-  static final class DiscardModeConverter implements ITypeConverter<String> {
+  /// Parses a discard mode as its property does.
+  static final class DiscardModeConverter implements ITypeConverter<DiscardPolicy> {
     @Override
-    public String convert(String text) {
-      var word = text.toLowerCase(Locale.ROOT).replace("no-passdown", "nopassdown");
-      if (!List.of("passdown", "nopassdown", "ignore").contains(word)) {
-        throw new TypeConversionException(
-            "'%s' is not one of passdown, no-passdown, ignore".formatted(text));
+    public DiscardPolicy convert(String text) {
+      try {
+        return PropertyTable.DISCARD.type().parse(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(String.valueOf(e.getMessage()));
       }
-      return word;
     }
-  }
-
-  /// Returns the requested change, with a fixed auto-extend step and a maximum if they are given.
-  public PoolUpdateRequest change(
-      @Nullable ByteSize autoExtendStep, @Nullable ByteSize autoExtendMaximum) {
-    return new PoolUpdateRequest(
-        null,
-        null,
-        List.of(),
-        bytes(lowWater),
-        discard,
-        zeroNewBlocks,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeoutSeconds,
-        bytes(autoExtendStep),
-        bytes(autoExtendMaximum),
-        commitPeriodSeconds,
-        reserveSpace);
-  }
-
-  /// Describes the change: `low-water 1 MiB, discard ignore`.
-  String describe(@Nullable ByteSize autoExtendStep, @Nullable ByteSize autoExtendMaximum) {
-    var descriptions = new ArrayList<String>();
-    addIfSet(descriptions, "low-water", lowWater);
-    addIfSet(descriptions, "discard", "nopassdown".equals(discard) ? "no-passdown" : discard);
-    addIfSet(descriptions, "zero-new-blocks", zeroNewBlocks);
-    addIfSet(descriptions, "error-if-no-space", errorIfNoSpace);
-    addIfSet(
-        descriptions,
-        "no-space-timeout",
-        noSpaceTimeoutSeconds == null ? null : noSpaceTimeoutSeconds + " s");
-    addIfSet(
-        descriptions,
-        "commit-period",
-        commitPeriodSeconds == null ? null : commitPeriodSeconds + " s");
-    addIfSet(descriptions, "reserve-space", reserveSpace);
-    addIfSet(descriptions, "auto-extend-step", autoExtendStep);
-    addIfSet(descriptions, "auto-extend-max", autoExtendMaximum);
-    addIfSet(descriptions, "read-only", readOnly);
-    return String.join(", ", descriptions);
-  }
-
-  private static void addIfSet(List<String> descriptions, String option, @Nullable Object value) {
-    if (value != null) {
-      descriptions.add(option + " " + value);
-    }
-  }
-
-  private static @Nullable Long bytes(@Nullable ByteSize size) {
-    return size == null ? null : size.bytes();
   }
 }

@@ -18,6 +18,7 @@ import io.lumeo.service.inventory.VolumeExportService;
 import io.lumeo.service.mount.KeyChangeService;
 import io.lumeo.service.policy.GrowthRuleService;
 import io.lumeo.service.policy.MaintenanceService;
+import io.lumeo.service.pool.PropertyService;
 import io.lumeo.service.vm.ClientGrantService;
 import io.lumeo.service.vm.ClientGrantSpec;
 import io.lumeo.service.vm.DiskImageService;
@@ -25,13 +26,14 @@ import io.lumeo.service.vm.GuestDiskService;
 import io.lumeo.service.vm.ImageFormat;
 import io.lumeo.service.vm.RemoteVolumeExport;
 import io.lumeo.service.vm.VolumeAccessService;
-import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,11 +83,8 @@ final class VolumeCommands {
               description = "Volume size, as an alternative to the SIZE argument.")
           @Nullable ByteSize sizeOption,
       @Mixin TagOptions tags,
-      @Mixin DriverOptions driverOptions,
-      @Option(
-              names = "--quota",
-              paramLabel = "SIZE",
-              description = "Maximum pool space that the volume may use.")
+      @Mixin VolumePropertyOptions properties,
+      @Option(names = "--quota", paramLabel = "SIZE", description = "Same as -O quota=SIZE.")
           @Nullable ByteSize quota,
       @Option(
               names = "--external-origin",
@@ -107,10 +106,14 @@ final class VolumeCommands {
             size.bytes(),
             tags.list(),
             encryption == null ? null : encryption.keyFile,
-            quota == null ? null : quota.bytes(),
             externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString(),
-            driverOptions.values());
+            properties.values(
+                List.of(), PropertyValues.NONE.with(PropertyTable.QUOTA, bytes(quota))));
     return session.print(options, volumes(options).create(wanted));
+  }
+
+  private static @Nullable Long bytes(@Nullable ByteSize size) {
+    return size == null ? null : size.bytes();
   }
 
   private static StorageAddress poolOf(StorageAddress newVolume) {
@@ -383,34 +386,52 @@ final class VolumeCommands {
   }
 
   @Command(
+      name = "get",
+      description = "Show the properties of a volume, and the source of each value.")
+  void get(
+      @Mixin StorageSystemOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
+          StorageAddress address,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "PROPERTY",
+              completionCandidates = PropertyArguments.VolumeNames.class,
+              description = "Show only one of: ${COMPLETION-CANDIDATES}.")
+          @Nullable String property)
+      throws IOException {
+    PropertyArguments.print(
+        session.printer(options),
+        new PropertyService(session.context(options))
+            .ofVolume(VolumeLookup.any(address), property));
+  }
+
+  @Command(
       name = "set",
       description = {
-        "Change the tags, quota, I/O limits, auto-extend or replicas of a volume.",
-        "Auto-extend grows a mounted volume and its file system. Its rule is written to conf.d/growth.yaml.",
-        "In a cluster, the option replicas is the number of copies, and min-replicas the number that a write needs."
+        "Change the properties, tags or auto-extend of a volume.",
+        "'lumeo volume get VOLUME -o wide' describes its properties. If one value is invalid, nothing changes.",
+        "Auto-extend grows a mounted volume and its file system. Its rule is written to conf.d/growth.yaml."
       })
   int set(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
+      @Parameters(
+              arity = "0..*",
+              paramLabel = "PROPERTY=VALUE",
+              completionCandidates = PropertyArguments.VolumeAssignments.class,
+              description = "Such as quota=10G or max-iops=500; the value 'default' resets one.")
+          @Nullable List<String> assignments,
       @Mixin TagChange tags,
-      @Mixin DriverOptions driverOptions,
-      @Option(
-              names = "--quota",
-              paramLabel = "SIZE",
-              description = "Maximum pool space that the volume may use; 0 for no limit.")
+      @Mixin VolumePropertyOptions properties,
+      @Option(names = "--quota", paramLabel = "SIZE", description = "Same as quota=SIZE.")
           @Nullable ByteSize quota,
-      @Option(
-              names = "--max-iops",
-              paramLabel = "N",
-              description =
-                  "Maximum reads and writes per second, of all clients together; 0 for no limit.")
+      @Option(names = "--max-iops", paramLabel = "N", description = "Same as max-iops=N.")
           @Nullable Long maxIops,
       @Option(
               names = "--max-bandwidth",
               paramLabel = "SIZE",
-              description =
-                  "Maximum bytes read and written per second, such as 50M; 0 for no limit.")
+              description = "Same as max-bandwidth=SIZE.")
           @Nullable ByteSize maxBandwidth,
       @Mixin AutoExtendOptions autoExtend,
       @Option(
@@ -420,12 +441,14 @@ final class VolumeCommands {
               description = "Reason for an auto-extend change, for the configuration history.")
           String reason)
       throws IOException {
-    var ioLimits = new IoLimitEdit(maxIops, maxBandwidth == null ? null : maxBandwidth.bytes());
-    boolean changesVolume =
-        !tags.isEmpty()
-            || !ioLimits.isEmpty()
-            || quota != null
-            || !driverOptions.values().isEmpty();
+    var values =
+        properties.values(
+            Objects.requireNonNullElse(assignments, List.of()),
+            PropertyValues.NONE
+                .with(PropertyTable.QUOTA, bytes(quota))
+                .with(PropertyTable.MAX_IOPS, maxIops)
+                .with(PropertyTable.MAX_BANDWIDTH, bytes(maxBandwidth)));
+    boolean changesVolume = !tags.isEmpty() || !values.isEmpty();
     if (!autoExtend.isEmpty()) {
       if (changesVolume) {
         throw new StorageException.InvalidArgument(
@@ -435,18 +458,10 @@ final class VolumeCommands {
     }
     if (!changesVolume) {
       throw new StorageException.InvalidArgument(
-          "specify --tag, --add-tag, --remove-tag, --quota, --max-iops, --max-bandwidth, --auto-extend or --option");
+          "nothing to set; specify PROPERTY=VALUE, --tag, --add-tag, --remove-tag or --auto-extend");
     }
-    var quotaBytes = quota == null ? null : quota.bytes();
     return session.print(
-        options,
-        volumes(options)
-            .set(
-                VolumeLookup.any(address),
-                tags.edit(),
-                quotaBytes,
-                ioLimits,
-                driverOptions.values()));
+        options, volumes(options).set(VolumeLookup.any(address), values, tags.edit()));
   }
 
   private int setAutoExtend(

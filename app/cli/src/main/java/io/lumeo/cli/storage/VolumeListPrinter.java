@@ -132,7 +132,9 @@ final class VolumeListPrinter {
   void show(VolumeLookup ref) throws IOException {
     session
         .printer(options)
-        .show(new VolumeLister(session.context(options)).show(ref, this::shown));
+        .show(
+            new VolumeLister(session.context(options))
+                .show(ref, options.output().isHumanReadable()));
   }
 
   private List<Column<VolumeListRow>> columns(
@@ -147,7 +149,7 @@ final class VolumeListPrinter {
         Column.text("ORIGIN", VolumeListRow::origin),
         time,
         last,
-        Column.<VolumeListRow>number("QUOTA", row -> size(row.quotaBytes())).ifWide(),
+        Column.<VolumeListRow>text("PROPERTIES", row -> row.properties().toString()).ifWide(),
         Column.text("BACKED UP", VolumeListRow::backedUpAt).ifWide(),
         Column.text("EXTERNAL ORIGIN", VolumeListRow::externalOrigin).ifWide(),
         Column.text("UUID", VolumeListRow::uuid).ifWide());

@@ -271,7 +271,7 @@ class LvmCommandsTest {
           2  | is not a size                          | snapshot create vg/data s --store much
           2  | give --data or --metadata              | pool extend vg/pool
           4  | specify one of: vg, vg/pool | volume create v 1G
-          2  | not one of passdown, no-passdown         | pool set vg/pool --discard all
+          2  | one of passdown, nopassdown         | pool set vg/pool --discard all
           2  | invalid duration                       | volume delete vg/old --keep-for long
           2  | unknown command 'snapsot'          | lvm snapsot create vg/data s
           """)

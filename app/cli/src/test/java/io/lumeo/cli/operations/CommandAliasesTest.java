@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.lvm.HostFixture;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -74,7 +75,10 @@ class CommandAliasesTest {
     lumeo.ok("pool set --auto-extend-at 70% --auto-extend-step 30%");
     assertThat(lumeo.ok("system show")).contains("70% by 30%");
     assertThat(lumeo.ok("auto-extend explain")).contains("30 % when it is 70 % full");
-    lumeo.fails(2, "a step in percent", "pool set --auto-extend-at 70 --auto-extend-step 1G");
+    lumeo.fails(
+        ExitCode.UNSUPPORTED.code(),
+        "omit the threshold",
+        "pool set --auto-extend-at 70 --auto-extend-step 1G");
     lumeo.ok("pool set --no-auto-extend");
     assertThat(lumeo.ok("system show")).doesNotContain("% by");
   }

@@ -12,10 +12,10 @@ import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Containerd;
 import io.lumeo.plugins.containerd.LayerStore.Layer;
 import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -111,8 +111,7 @@ public final class ContainerdSnapshotter {
                 sizeBytes,
                 source,
                 List.of("containerd", ownerTag),
-                IoLimitEdit.NONE,
-                new TreeMap<>(),
+                PropertyValues.NONE,
                 false,
                 null));
     try {

@@ -136,15 +136,9 @@ record CsiControllerService(CsiDriver driver) {
 
   private static String fingerprint(
       StorageClassParameters parameters, Csi.VolumeContentSource source) {
-    return Json.writeString(
-        List.of(
-            parameters.pool(),
-            parameters.tags(),
-            parameters.options(),
-            parameters.encrypted(),
-            parameters.ioLimits().toString(),
-            source.getSnapshot().getId(),
-            source.getVolume().getId()));
+    var parts = new ArrayList<>(parameters.fingerprintParts());
+    parts.addAll(List.of(source.getSnapshot().getId(), source.getVolume().getId()));
+    return Json.writeString(parts);
   }
 
   /// Finishes an earlier call with the same name.
@@ -201,8 +195,7 @@ record CsiControllerService(CsiDriver driver) {
                   sizeBytes,
                   source,
                   tags,
-                  parameters.ioLimits(),
-                  parameters.options(),
+                  parameters.properties(),
                   parameters.encrypted(),
                   null));
     }

@@ -4,8 +4,9 @@ import static io.lumeo.grpc.GrpcService.error;
 
 import io.grpc.Status.Code;
 import io.lumeo.block.StorageException;
-import io.lumeo.plugins.IoLimitOptions;
-import io.lumeo.service.volume.IoLimitEdit;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,14 +20,14 @@ import java.util.stream.Stream;
 /// @param tags by which policies select the volumes
 /// @param overcommit the limit of the volumes' total size, as a multiple of the pool's size
 /// @param encrypted whether nodes encrypt the volumes, with the key in their stage secret
-/// @param options all other parameters, which the pool must declare as volume options
+/// @param others all other parameters, which are properties of the volumes
 record StorageClassParameters(
     String pool,
     List<String> tags,
     double overcommit,
-    IoLimitEdit ioLimits,
     boolean encrypted,
-    SortedMap<String, String> options) {
+    SortedMap<String, String> others,
+    PropertyValues properties) {
   private static final String DEFAULT_OVERCOMMIT = "10";
 
   static StorageClassParameters parse(Map<String, String> parameters) throws StorageException {
@@ -50,8 +51,21 @@ record StorageClassParameters(
         pool,
         Stream.of(tags.split(",")).map(String::strip).filter(tag -> !tag.isEmpty()).toList(),
         Double.parseDouble(overcommit),
-        IoLimitOptions.take(rest),
         Boolean.parseBoolean(encrypted),
-        rest);
+        rest,
+        PropertyValues.parse(Property.Scope.VOLUME, rest));
+  }
+
+  /// The parts of a request's fingerprint. Volumes store it, so its form is that of release 0.3.0.
+  List<Object> fingerprintParts() {
+    var options = new TreeMap<>(others);
+    options.remove(PropertyTable.MAX_IOPS.name());
+    options.remove(PropertyTable.MAX_BANDWIDTH.name());
+    var limits =
+        "IoLimitEdit[maxIops=%s, maxBytesPerSecond=%s]"
+            .formatted(
+                properties.find(PropertyTable.MAX_IOPS).orElse(null),
+                properties.find(PropertyTable.MAX_BANDWIDTH).orElse(null));
+    return List.of(pool, tags, options, encrypted, limits);
   }
 }

@@ -12,13 +12,14 @@ import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerRequest;
-import io.lumeo.plugins.IoLimitOptions;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.StorageWaiter;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -134,7 +135,6 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     }
     var pool = Objects.requireNonNullElse(options.remove("pool"), "");
     var tags = new ArrayList<>(List.of(TAG));
-    var ioLimits = IoLimitOptions.take(options);
     var list = options.remove("tags");
     if (list != null) {
       tags.addAll(List.of(list.split(",", -1)));
@@ -142,6 +142,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     if (type != null) {
       tags.add(FILE_SYSTEM_TAG + FileSystemType.named(type));
     }
+    var properties = PropertyValues.parse(Property.Scope.VOLUME, options);
     var source = from == null ? null : storage.resolve(from);
     long sizeBytes =
         size != null ? parseSize(size) : source == null ? DEFAULT_BYTES : usableBytes(source);
@@ -157,7 +158,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     if (existing.isEmpty()) {
       storage.create(
           new ProvisioningSpec(
-              pool, name, sizeBytes, source, tags, ioLimits, options, keyFile != null, keyFile));
+              pool, name, sizeBytes, source, tags, properties, keyFile != null, keyFile));
     } else if (keyFile != null && !VolumeTags.isEncrypted(existing.get().tags())) {
       throw new StorageException.AlreadyExists(
           "volume '%s' exists and is not encrypted; choose another name".formatted(name));

@@ -26,7 +26,6 @@ import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.CloneSpec;
 import io.lumeo.service.volume.HolderService;
-import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.TrashService;
@@ -43,7 +42,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -77,11 +75,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     return List.of(
         change("POST", VOLUMES, "creates an empty volume or a clone", this::createVolume)
             .consumes(HttpBodyType.one(VolumeCreateRequest.class)),
-        change(
-                "PATCH",
-                VOLUME,
-                "changes a volume's name, size, tags, quota or options",
-                this::update)
+        change("PATCH", VOLUME, "changes a volume's name, size, tags or properties", this::update)
             .consumes(HttpBodyType.one(VolumeUpdateRequest.class)),
         change("DELETE", VOLUME, "moves a volume to the trash", this::delete)
             .queryParam(KEEP_HOURS, "integer")
@@ -138,7 +132,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
         change(
                 "PATCH",
                 SYSTEM + "/pools/{pool}",
-                "extends a pool, or changes its settings",
+                "extends a pool, or changes its properties",
                 (context, call) ->
                     new PoolService(context).update(pool(call), call.body(PoolUpdateRequest.class)))
             .consumes(HttpBodyType.one(PoolUpdateRequest.class)),
@@ -192,12 +186,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
       return new VolumeService(context)
           .createClone(
               new CloneSpec(
-                  address(call, wanted.origin()),
-                  wanted.name(),
-                  true,
-                  tags,
-                  wanted.quotaBytes(),
-                  VolumeCreateRequest.asText(wanted.options())));
+                  address(call, wanted.origin()), wanted.name(), true, tags, wanted.properties()));
     }
     if (wanted.externalOrigin() != null && !call.caller().role().includes(UserRole.ADMINISTRATOR)) {
       // The volume could expose any file that the server can read, including the owner's token.
@@ -216,9 +205,8 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
             requireNonNull(wanted.sizeBytes()),
             tags,
             wanted.keyFile(),
-            wanted.quotaBytes(),
             wanted.externalOrigin(),
-            VolumeCreateRequest.asText(wanted.options()));
+            wanted.properties());
     var volumes = new VolumeService(context);
     return Boolean.TRUE.equals(wanted.encrypted())
         ? volumes.createEncrypted(spec)
@@ -298,12 +286,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     }
     var tags =
         wanted.tags() == null ? null : new TagEdit(tags(wanted.tags()), List.of(), List.of());
-    return volumes.set(
-        ref(call),
-        tags,
-        wanted.quotaBytes(),
-        Objects.requireNonNullElse(wanted.ioLimits(), IoLimitEdit.NONE),
-        VolumeCreateRequest.asText(wanted.options()));
+    return volumes.set(ref(call), wanted.properties(), tags);
   }
 
   private ChangeSetResult delete(ServiceContext context, RequestContext call) throws IOException {

@@ -3,15 +3,21 @@ package io.lumeo.rest.operations;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
+import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyDefinition;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertySchemas;
+import io.lumeo.storage.property.PropertyTable;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// A pool or volume group of any system.
@@ -32,8 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// @param healthReason the problem, or empty
 /// @param status the worst of its health, usage and alerts
 /// @param thresholds for data usage; null if being full is harmless, as in a volume group
-/// @param options a thin pool's settings; null for a volume group
-/// @param volumeOptions the `options` that new volumes accept
+/// @param options the values that release 0.3.0 had; null for a volume group
+/// @param volumeOptions the `options` that new volumes accepted in that release
+/// @param volumeProperties the properties that its volumes can have
 /// @param ioErrors null if the system does not count the errors of its disks
 public record StoragePoolView(
     String name,
@@ -59,8 +66,10 @@ public record StoragePoolView(
     @Nullable UsageThresholds thresholds,
     @Nullable UsageThresholds metadataThresholds,
     List<StorageCapability> capabilities,
-    Pool.@Nullable Options options,
-    List<VolumeOption> volumeOptions,
+    PropertyForms.@Nullable Options options,
+    @JsonSchema(PropertySchemas.PoolPropertyValues.class) Map<String, Object> properties,
+    List<PropertyForms.VolumeOption> volumeOptions,
+    List<PropertyDefinition> volumeProperties,
     Pool.@Nullable IoErrors ioErrors) {
 
   static StoragePoolView of(
@@ -97,8 +106,13 @@ public record StoragePoolView(
         pool.isThin() ? statuses.poolData() : null,
         pool.isThin() && metadata != null ? statuses.poolMetadata() : null,
         pool.capabilities().stream().sorted().toList(),
-        pool.options(),
-        pool.traits().volumeOptions(),
+        PropertyForms.OfPool.of(pool).options(),
+        pool.properties().toJson(),
+        PropertyForms.Supported.of(pool.traits().properties()).volumeOptions(),
+        PropertyTable.of(Property.Scope.VOLUME).stream()
+            .filter(pool.traits()::supports)
+            .map(PropertyDefinition::of)
+            .toList(),
         pool.ioErrors());
   }
 }

@@ -16,6 +16,7 @@ import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.monitoring.DoctorReportView;
 import io.lumeo.service.monitoring.DoctorService;
 import io.lumeo.service.monitoring.IoStatService;
+import io.lumeo.service.pool.PropertyService;
 import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.service.snapshot.SnapshotService;
@@ -45,7 +46,7 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
   private static final int MAX_INTERVAL_SECONDS = 10;
 
   /// The settable fields of a volume or snapshot.
-  private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags", "quotaBytes"};
+  private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags", "properties"};
 
   private static final String[] FILTER_FIELDS = {
     "kind", "pool", "origin", "originUuid", "policy", "tags"
@@ -88,8 +89,22 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
         ApiRoute.of("GET", SYSTEM + "/pools", "lists the pools and volume groups", this::pools)
             .produces(HttpBodyType.many(StoragePoolView.class)),
         ApiRoute.of("GET", SYSTEM + "/pools/{pool}", "returns a pool or volume group", this::pool)
-            .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "options")
+            .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "properties")
             .produces(HttpBodyType.one(StoragePoolView.class)),
+        ApiRoute.of(
+                "GET",
+                SYSTEM + "/pools/{pool}/properties",
+                "lists the properties of a pool, with the source of each value",
+                call ->
+                    ApiResponse.ok(
+                        properties(call).ofPool(address(call, call.pathParam("pool")), null)))
+            .produces(HttpBodyType.many(PropertyService.PropertyView.class)),
+        ApiRoute.of(
+                "GET",
+                SYSTEM + "/volumes/{volume}/properties",
+                "lists the properties of a volume, with the source of each value",
+                call -> ApiResponse.ok(properties(call).ofVolume(ref(call), null)))
+            .produces(HttpBodyType.many(PropertyService.PropertyView.class)),
         list(SYSTEM + "/volumes", "lists the volumes", false),
         one(SYSTEM + "/volumes/{volume}", "returns a volume"),
         explanation(SYSTEM + "/volumes/{volume}"),
@@ -117,6 +132,10 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
             .withDeadline(ApiRoute.LONG_DEADLINE)
             .consumes(HttpBodyType.one(UsageRequest.class))
             .produces(HttpBodyType.one(UsageView.class)));
+  }
+
+  private PropertyService properties(RequestContext call) throws IOException {
+    return new PropertyService(HttpUserInteraction.context(systems, call));
   }
 
   private ApiRoute list(String template, String summary, boolean snapshots) {

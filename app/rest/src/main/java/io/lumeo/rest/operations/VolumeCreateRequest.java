@@ -1,9 +1,9 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.common.json.JsonFields;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A request to create an empty volume of `sizeBytes`, or a clone of `origin`.
@@ -13,10 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// @param origin a thin snapshot or volume, or null
 /// @param keyFile the host path of the encryption key, in a pool with `host-encryption`; or null
 /// @param encrypted whether clients encrypt the volume, with the key of its first mount
-/// @param quotaBytes the limit on its pool usage, or null
 /// @param externalOrigin a host file or device that backs unwritten blocks, or null; administrators
 ///   only
-/// @param options values for the pool's `volumeOptions`, or null
 public record VolumeCreateRequest(
     String name,
     @Nullable String pool,
@@ -25,9 +23,8 @@ public record VolumeCreateRequest(
     @Nullable String origin,
     @Nullable String keyFile,
     @Nullable Boolean encrypted,
-    @Nullable Long quotaBytes,
     @Nullable String externalOrigin,
-    @Nullable Map<String, Object> options) {
+    @JsonFields(PropertyForms.Initial.class) PropertyValues properties) {
   public VolumeCreateRequest {
     if ((sizeBytes == null) == (origin == null)) {
       throw new IllegalArgumentException(
@@ -40,14 +37,5 @@ public record VolumeCreateRequest(
       throw new IllegalArgumentException(
           "omit 'pool', 'keyFile' and 'externalOrigin': a clone inherits them from its origin");
     }
-  }
-
-  /// A value may be a string, a number or a boolean.
-  static SortedMap<String, String> asText(@Nullable Map<String, Object> options) {
-    var texts = new TreeMap<String, String>();
-    if (options != null) {
-      options.forEach((option, value) -> texts.put(option, value.toString()));
-    }
-    return texts;
   }
 }

@@ -5,8 +5,8 @@ import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
-import io.lumeo.block.IoLimits;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
@@ -17,6 +17,8 @@ import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// @param originUuid the origin's UUID, even if it was deleted; or null
 /// @param tags excludes Lumeo's reserved tags
 /// @param address its NBD URI or device, or null
-/// @param quotaBytes the limit on its pool usage, or null
+/// @param properties those that differ from their defaults
 /// @param externalOrigin the file that backs unwritten blocks, or null
 /// @param exclusiveBytes the space that deleting it alone would free, as last computed; or null
 /// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
@@ -76,8 +78,7 @@ public record VolumeView(
     @Nullable Instant createdAt,
     List<String> tags,
     @Nullable String address,
-    @Nullable Long quotaBytes,
-    IoLimits ioLimits,
+    @JsonFields(PropertyForms.Shown.class) PropertyValues properties,
     @Nullable String externalOrigin,
     @Nullable Long exclusiveBytes,
     @Nullable Long snapshotsBytes,
@@ -162,8 +163,7 @@ public record VolumeView(
         volume.createdAt(),
         volume.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
         volume.attributes().address(),
-        volume.attributes().quotaBytes(),
-        volume.ioLimits(),
+        volume.properties(),
         volume.attributes().externalOrigin(),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.snapshotsBytes(),

@@ -14,12 +14,13 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -50,7 +51,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
               "The cluster checks and repairs itself; its status shows any blocked repairs.",
               RemedyAction.SHOW_CLUSTER.of().readOnly(),
               Remedy.manual("Add a disk or a datanode to the cluster.")),
-          ClusterVolumeOptions.ALL,
+          ClusterVolumeOptions.SUPPORTED,
           null,
           PoolTraits.SpaceSharing.NOTHING);
 
@@ -109,7 +110,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
             StorageCapability.IO_LIMITS,
             StorageCapability.NODES),
         RaidLayout.LINEAR,
-        null,
+        PropertyValues.NONE,
         ClusterUsableSpace.of(status).usage());
   }
 
@@ -135,7 +136,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
         new RaidLayout(1, volume.options().replicas()),
         new Volume.Attributes(
             address(volume, exports),
-            null,
+            ClusterVolumeOptions.toProperties(volume.options()),
             null,
             volume.uniqueBytes() < 0 ? null : volume.uniqueBytes(),
             null,
@@ -215,11 +216,13 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
     fields.put("datanodes", status.datanodes().size());
     fields.put(
         "volumeOptions",
-        ClusterVolumeOptions.ALL.stream().map(ClusterInventoryMapper::synopsis).toList());
+        PropertyForms.Supported.of(ClusterVolumeOptions.SUPPORTED).volumeOptions().stream()
+            .map(ClusterInventoryMapper::synopsis)
+            .toList());
     return fields;
   }
 
-  private static String synopsis(VolumeOption option) {
+  private static String synopsis(PropertyForms.VolumeOption option) {
     return option.name()
         + "="
         + (option.choices().isEmpty() ? "NAME" : String.join("|", option.choices()));

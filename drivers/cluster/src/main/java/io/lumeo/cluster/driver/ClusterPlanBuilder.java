@@ -11,6 +11,7 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
+import io.lumeo.storage.property.Property;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,6 +54,11 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   @Override
   protected VolumeRef volume(String uuid) throws StorageException {
     return catalog().get(uuid).ref();
+  }
+
+  @Override
+  protected List<Property<?>> supportedProperties() {
+    return ClusterVolumeOptions.SUPPORTED;
   }
 
   @Override

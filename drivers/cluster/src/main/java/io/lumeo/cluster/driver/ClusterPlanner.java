@@ -8,6 +8,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.TrashPlanner;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -35,12 +36,10 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
                   StorageCapability.TRIM,
                   StorageCapability.TRASH,
                   StorageCapability.GRANTS,
-                  StorageCapability.HOLDERS,
-                  StorageCapability.IO_LIMITS))
+                  StorageCapability.HOLDERS))
           .refusing(StorageCapability.GROW_FILE_SYSTEM, NOT_MOUNTED)
           .refusing(StorageCapability.EXTEND_DATA, NOT_EXTENSIBLE)
           .refusing(StorageCapability.ADD_DEVICES, NOT_EXTENSIBLE)
-          .refusing(StorageCapability.AUTO_EXTEND, NOT_EXTENSIBLE)
           .refusing(
               StorageCapability.CLASSIC_SNAPSHOT,
               "cluster snapshots are thin and need no copy-on-write store; omit the store size");
@@ -65,13 +64,12 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
       case Change.CompleteCopy c -> creation.sealCopy(c.volume(), true);
       case Change.ExtendVolume c -> extend(c);
       case Change.RollBack c -> rollBack(c, creation);
-      case Change.SetVolumeOptions c -> setOptions(c);
+      case Change.SetProperties c -> setProperties(c);
       case Change.UpdateHolders c -> updateHolders(c);
       case Change.Trim c -> trim(c);
       case Change.Rename c -> builder.rename(c);
       case Change.SetTags c -> builder.setTags(c);
       case Change.SetGrants c -> builder.setGrants(c);
-      case Change.SetIoLimits c -> builder.setIoLimits(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
@@ -99,10 +97,17 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
             .note("clients see the new size when they reconnect; the file system is not resized");
   }
 
-  private ClusterPlanBuilder setOptions(Change.SetVolumeOptions change) throws StorageException {
-    var volume = volumes.get(change.volume());
+  private ClusterPlanBuilder setProperties(Change.SetProperties change) throws StorageException {
+    var counts = change.properties().replicaCounts();
+    if (!counts.isEmpty()) {
+      setReplicas(volumes.get(change.target()), counts);
+    }
+    return builder.setProperties(change);
+  }
+
+  private void setReplicas(VolumeInfo volume, PropertyValues wanted) throws StorageException {
     var old = volume.options().counts();
-    var counts = ClusterVolumeOptions.parseChange(old, change.options());
+    var counts = ClusterVolumeOptions.counts(old, wanted);
     var text = ClusterVolumeOptions.format(counts);
     builder
         .requireVolume(volume)
@@ -130,7 +135,6 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
       builder.warn(
           "while a datanode is down, writes may now reach only one disk; set min-replicas=2 to make them wait instead");
     }
-    return builder;
   }
 
   private ClusterPlanBuilder rollBack(Change.RollBack change, ClusterVolumeCreationPlanner creation)

@@ -5,13 +5,12 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.content.CloneBasedInspector;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -20,18 +19,17 @@ import org.jspecify.annotations.Nullable;
 /// @param pool the cluster UUID
 record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder builder) {
   ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageException {
-    if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
-      throw unsupportedAttribute();
+    if (change.keyFile() != null || change.externalOrigin() != null) {
+      throw new StorageException.Unsupported(
+          "cluster volumes do not support key files or external origins");
     }
     checkPool(change.pool());
 
     return create(
         change.name(),
         change.sizeBytes(),
-        ClusterVolumeOptions.parse(change.options()),
-        builder
-            .newVolume(change.name(), VolumeAccessSettings.encode(change.tags(), change.access()))
-            .tags());
+        ClusterVolumeOptions.of(change.properties()),
+        builder.newVolume(change.name(), change.settings().encode(change.tags())).tags());
   }
 
   private ClusterPlanBuilder create(
@@ -71,14 +69,11 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
   }
 
   ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageException {
-    if (change.setsQuota()) {
-      throw unsupportedAttribute();
-    }
     var isTemporary = CloneBasedInspector.isInspectionClone(change);
 
     var source = volumes.get(change.source());
     var tags = builder.newClone(change).tags();
-    var options = ClusterVolumeOptions.parseClone(source.options(), change.options());
+    var options = ClusterVolumeOptions.ofClone(source.options(), change.properties());
     boolean inherits =
         options.thick() == source.options().thick()
             && options.pinned() == source.options().pinned();
@@ -115,7 +110,10 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
     var copy = builder.newCopy(change);
     if (change.base() == null) {
       return create(
-          copy.storedName(), change.sizeBytes(), ClusterVolumeOptions.parse(Map.of()), copy.tags());
+          copy.storedName(),
+          change.sizeBytes(),
+          ClusterVolumeOptions.of(PropertyValues.NONE),
+          copy.tags());
     }
     var base = volumes.get(change.base());
     return addCloneStep(base, copy.storedName(), false, copy.tags())
@@ -151,10 +149,5 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
       throw new StorageException.NotFound(
           "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
     }
-  }
-
-  private static StorageException unsupportedAttribute() {
-    return new StorageException.Unsupported(
-        "cluster volumes do not support encryption, quotas or external origins");
   }
 }

@@ -1,89 +1,72 @@
 package io.lumeo.cluster.driver;
 
+import static io.lumeo.storage.property.PropertyTable.MIN_REPLICAS;
+import static io.lumeo.storage.property.PropertyTable.PINNED;
+import static io.lumeo.storage.property.PropertyTable.PREFER_LOCAL;
+import static io.lumeo.storage.property.PropertyTable.REPLICAS;
+import static io.lumeo.storage.property.PropertyTable.THICK;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaCounts;
-import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
-/// Declares and parses the options of cluster volumes.
+/// Converts between properties and the options that the masters store for a volume.
 final class ClusterVolumeOptions {
   static final int DEFAULT_REPLICAS = ReplicaCounts.DEFAULT.replicas();
-
-  private static final List<String> COUNTS = List.of("1", "2", "3");
-
-  private static final VolumeOption REPLICAS =
-      new VolumeOption(
-          VolumeOption.REPLICAS, "Number of replicas", COUNTS, Integer.toString(DEFAULT_REPLICAS));
-  private static final VolumeOption MIN_REPLICAS =
-      new VolumeOption(
-          "min-replicas",
-          "Replicas that a write needs (by default 2 of 3, otherwise 1)",
-          COUNTS,
-          "");
-  private static final VolumeOption THICK =
-      VolumeOption.flag("thick", "Reserve all space at creation");
-  private static final VolumeOption PINNED =
-      VolumeOption.flag("pinned", "Keep all data in the performance tier");
-  private static final VolumeOption PREFER_LOCAL =
-      new VolumeOption(
-          "prefer-local", "Host or datanode that should hold one replica", List.of(), "");
-
-  static final List<VolumeOption> ALL =
-      List.of(REPLICAS, MIN_REPLICAS, THICK, PINNED, PREFER_LOCAL);
+  static final List<Property<?>> SUPPORTED = PropertyTable.supportedBy(Property.SystemKind.CLUSTER);
 
   private ClusterVolumeOptions() {}
 
-  /// Parses the options of a new volume.
-  static ClusterVolumeChange.Options parse(Map<String, String> given) throws StorageException {
-    VolumeOption.check(ALL, given);
-    var local = PREFER_LOCAL.valueIn(given);
+  /// The values that differ from their defaults.
+  static PropertyValues toProperties(ClusterVolumeChange.Options options) {
+    boolean isDefaultMinimum = options.minReplicas() == options.counts().defaultMinReplicas();
+    return PropertyValues.of(REPLICAS, (long) options.replicas())
+        .with(MIN_REPLICAS, isDefaultMinimum ? 0L : options.minReplicas())
+        .with(THICK, options.thick())
+        .with(PINNED, options.pinned())
+        .with(PREFER_LOCAL, options.preferLocal())
+        .withoutDefaults();
+  }
+
+  /// The options of a new volume.
+  static ClusterVolumeChange.Options of(PropertyValues given) {
     var counts = counts(ReplicaCounts.DEFAULT, given);
     return new ClusterVolumeChange.Options(
         counts.replicas(),
         counts.minReplicas(),
-        Boolean.parseBoolean(THICK.valueIn(given)),
-        local.isEmpty() ? null : local,
-        Boolean.parseBoolean(PINNED.valueIn(given)));
+        given.get(THICK),
+        given.isDefault(PREFER_LOCAL) ? null : given.get(PREFER_LOCAL),
+        given.get(PINNED));
   }
 
-  /// Parses a change to the options of an existing volume.
-  static ReplicaCounts parseChange(ReplicaCounts old, Map<String, String> given)
-      throws StorageException {
-    VolumeOption.check(ALL, given);
-    for (var fixed : List.of(THICK, PINNED, PREFER_LOCAL)) {
-      if (given.containsKey(fixed.name())) {
-        throw new StorageException.Unsupported(
-            "the option %s is fixed at creation; only replicas and min-replicas can be changed"
-                .formatted(fixed.name()));
-      }
-    }
-    return counts(old, given);
+  /// Returns the counts after a change.
+  static ReplicaCounts counts(ReplicaCounts old, PropertyValues given) {
+    var counts = old.with(given.find(REPLICAS).map(Long::intValue).orElse(null), null);
+    return counts.with(
+        null,
+        given
+            .find(MIN_REPLICAS)
+            .map(wanted -> wanted == 0 ? counts.defaultMinReplicas() : wanted.intValue())
+            .orElse(null));
   }
 
-  private static ReplicaCounts counts(ReplicaCounts old, Map<String, String> given) {
-    return old.with(count(REPLICAS, given), count(MIN_REPLICAS, given));
-  }
-
-  private static @Nullable Integer count(VolumeOption option, Map<String, String> given) {
-    return given.containsKey(option.name()) ? Integer.valueOf(option.valueIn(given)) : null;
-  }
-
-  /// Applies a clone's options to those of its source.
+  /// Applies a clone's properties to the options of its source.
   ///
-  /// @throws StorageException if one is invalid, or differs although it is inherited
-  static ClusterVolumeChange.Options parseClone(
-      ClusterVolumeChange.Options source, Map<String, String> given) throws StorageException {
-    var wanted = parse(given);
-    boolean thick = given.containsKey(THICK.name()) ? wanted.thick() : source.thick();
-    boolean pinned = source.pinned() && (thick || !given.containsKey(THICK.name()));
-    if ((given.containsKey(PINNED.name()) && wanted.pinned() != pinned)
-        || (given.containsKey(PREFER_LOCAL.name())
-            && !Objects.equals(wanted.preferLocal(), source.preferLocal()))) {
+  /// @throws StorageException.InvalidArgument if one differs although the masters copy it
+  static ClusterVolumeChange.Options ofClone(
+      ClusterVolumeChange.Options source, PropertyValues given)
+      throws StorageException.InvalidArgument {
+    boolean thick = given.find(THICK).orElse(source.thick());
+    boolean pinned = source.pinned() && (thick || !given.has(THICK));
+    if (given.find(PINNED).orElse(pinned) != pinned
+        || (given.has(PREFER_LOCAL)
+            && !Objects.equals(of(given).preferLocal(), source.preferLocal()))) {
       throw new StorageException.InvalidArgument(
           "a clone inherits pinned and prefer-local, and its source has %s; omit them, or copy the volume"
               .formatted(format(source)));

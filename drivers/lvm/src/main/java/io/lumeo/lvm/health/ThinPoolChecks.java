@@ -12,6 +12,9 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -106,8 +109,10 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
                 approximateBytes(provisioned)),
         host.advisor()
             .propose(
-                new Change.SetAutoExtend(
-                    pool.uuid(), new Pool.AutoExtendRule(70, 20, true, null))));
+                Change.SetProperties.of(
+                    pool.uuid(),
+                    PropertyTable.AUTO_EXTEND,
+                    new AutoExtend.ByPercent(70, 20, AutoExtend.UNLIMITED))));
   }
 
   private void reportOverdue(Pool pool, Pool.AutoExtendRule autoExtend) {
@@ -144,7 +149,10 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
           ProblemCode.DISCARDS_IGNORED,
           pool,
           "pool %s ignores discards".formatted(name),
-          host.advisor().propose(new Change.SetDiscards(pool.uuid(), "passdown")));
+          host.advisor()
+              .propose(
+                  Change.SetProperties.of(
+                      pool.uuid(), PropertyTable.DISCARD, DiscardPolicy.PASSDOWN)));
     }
     if (host.state().status().get(pool.uuid()) instanceof DmTargetStatus.ThinPool running
         && running.metadataSnapshotHeld()) {

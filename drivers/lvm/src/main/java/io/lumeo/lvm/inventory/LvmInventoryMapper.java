@@ -17,6 +17,9 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -114,6 +117,7 @@ public record LvmInventoryMapper(LvmHostState state) {
     var group = in.group();
     var status = state.status().get(pool.uuid());
     var data = VolumeUsageCalculator.data(pool, status);
+    var autoExtend = selfExtension(pool, group);
     return new Pool(
         pool.uuid(),
         pool.name(),
@@ -123,7 +127,7 @@ public record LvmInventoryMapper(LvmHostState state) {
         VolumeUsageCalculator.metadata(pool, status),
         VolumeUsageCalculator.chunkBytes(pool),
         group.sequence(),
-        selfExtension(pool, group),
+        autoExtend,
         new TreeSet<>(pool.tags()),
         LvmHealthEvaluator.ofPool(pool, status),
         capabilities(pool, group),
@@ -131,16 +135,21 @@ public record LvmInventoryMapper(LvmHostState state) {
             .map(in::uncached)
             .map(LvmExtentRequirement::layout)
             .orElse(RaidLayout.LINEAR),
-        options(pool),
+        properties(pool, autoExtend),
         null);
   }
 
-  private static Pool.@Nullable Options options(LogicalVolumeRow pool) {
-    if (pool.segments().isEmpty()) {
-      return null;
-    }
-    var segment = pool.segments().getFirst();
-    return new Pool.Options(segment.discards(), segment.zeroes(), pool.errorsWhenFull());
+  private static PropertyValues properties(
+      LogicalVolumeRow pool, Pool.@Nullable AutoExtendRule rule) {
+    var values =
+        PropertyValues.of(PropertyTable.AUTO_EXTEND, AutoExtend.of(rule))
+            .with(PropertyTable.ERROR_IF_NO_SPACE, pool.errorsWhenFull());
+    var discard = PropertyTable.DISCARD.type();
+    return discard.choices().contains(pool.discards())
+        ? values
+            .with(PropertyTable.DISCARD, discard.parse(pool.discards()))
+            .with(PropertyTable.ZERO_NEW_BLOCKS, pool.segments().getFirst().zeroes())
+        : values;
   }
 
   private Pool.@Nullable AutoExtendRule selfExtension(LogicalVolumeRow pool, VolumeGroupRow group) {
@@ -201,7 +210,7 @@ public record LvmInventoryMapper(LvmHostState state) {
         LvmExtentRequirement.layout(stored),
         new Volume.Attributes(
             volume.active() ? volume.path() : null,
-            null,
+            PropertyValues.NONE,
             null,
             null,
             null,

@@ -14,6 +14,8 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +52,11 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
         row.isThinSnapshot() || row.isClassicSnapshot(),
         row.originUuid().isEmpty() ? null : row.originUuid(),
         row.tags());
+  }
+
+  @Override
+  protected List<Property<?>> supportedProperties() {
+    return PropertyTable.supportedBy(Property.SystemKind.LVM);
   }
 
   @Override

@@ -6,12 +6,12 @@ import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
+import io.lumeo.storage.property.PropertyTable;
 import java.util.Optional;
 import java.util.Set;
 
@@ -38,7 +38,6 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
                   StorageCapability.EXTEND_DATA,
                   StorageCapability.EXTEND_METADATA,
                   StorageCapability.ADD_DEVICES,
-                  StorageCapability.AUTO_EXTEND,
                   StorageCapability.REPAIR_METADATA,
                   StorageCapability.RESTORE_METADATA,
                   StorageCapability.MAINTENANCE))
@@ -47,11 +46,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
               "LVM cannot take multiple snapshots atomically; take them one by one")
           .refusing(
               StorageCapability.GRANTS,
-              "logical volumes have no grants or I/O limits; use a Lumeo pool or cluster")
-          .refusing(
-              StorageCapability.IO_LIMITS,
-              "logical volumes have no grants or I/O limits; use a Lumeo pool or cluster")
-          .refusing(StorageCapability.QUOTA, noQuotas().getMessage())
+              "logical volumes have no grants; use a Lumeo pool or cluster")
           .refusing(
               StorageCapability.SHRINK,
               "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs")
@@ -82,14 +77,11 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
     var groups = new VolumeGroupPlanner(context, builder);
     var trash = new TrashPlanner<>(builder);
     builder.checkContent(change);
-    VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshots.create(c);
-      case Change.CreateClone c when c.setsQuota() -> throw noQuotas();
       case Change.CreateClone c -> snapshots.createClone(c);
       case Change.ExtendSnapshotStore c -> snapshots.extendStore(c);
       case Change.RollBack c -> new RollbackPlanner(context, builder).rollBack(c);
-      case Change.CreateVolume c when c.setsQuota() -> throw noQuotas();
       case Change.CreateVolume c when c.externalOrigin() != null ->
           throw new Unsupported(
               "LVM cannot use a file as an external origin; create the volume and copy the"
@@ -110,9 +102,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
       case Change.ExtendPoolData c -> pools.extendData(c);
       case Change.ExtendPoolMetadata c -> pools.extendMetadata(c);
       case Change.RepairPoolMetadata c -> pools.repair(c);
-      case Change.SetDiscards c -> pools.setDiscards(c);
-      case Change.SetErrorIfNoSpace c -> pools.setErrorIfNoSpace(c);
-      case Change.SetAutoExtend c -> pools.setAutoExtend(c);
+      case Change.SetProperties c -> pools.setProperties(c);
       case Change.AddDevices c -> groups.addDevices(c);
       case Change.RestoreGroupMetadata c -> groups.restoreMetadata(c);
       case Change.Maintain c -> new LvmMaintenancePlanner(context, builder).plan(c);
@@ -120,11 +110,6 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
       case Change.RestoreFromTrash c -> trash.restore(c).build();
       case Change.Purge c -> trash.purge(c).build();
       case Change.Delete c -> trash.delete(c).build();
-      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
-      case Change.SetPoolOptions _ ->
-          throw new Unsupported(
-              "LVM pools do not support these options; set discards, the behavior when"
-                  + " full and auto-extension individually");
       default -> throw CAPABILITIES.unsupported(change);
     };
   }
@@ -138,10 +123,6 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
     LvmChangeValidator.checkGroupName(group.group().name());
     LvmChangeValidator.requireWritable(host, group);
     return new LvmPlanContext(host, inputs, rules, id, group);
-  }
-
-  private static Unsupported noQuotas() {
-    return new Unsupported("LVM has no quotas; use the volume's size to limit its usage");
   }
 
   /// Returns the volume group that is or contains the object with this uuid.
@@ -168,10 +149,9 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
           Change.CreateClone _,
           Change.CreateVolume _,
           Change.BeginCopy _,
-          Change.RollBack _,
-          Change.SetAutoExtend _ ->
+          Change.RollBack _ ->
           true;
-      default -> false;
+      default -> change.properties().has(PropertyTable.AUTO_EXTEND);
     };
   }
 

@@ -9,17 +9,16 @@ import io.lumeo.lvm.plan.PlanStepCondition.CreatedVolumeKind;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.CreateThinPool;
 import io.lumeo.storage.plan.Change.ExtendPoolData;
 import io.lumeo.storage.plan.Change.ExtendPoolMetadata;
 import io.lumeo.storage.plan.Change.RepairPoolMetadata;
-import io.lumeo.storage.plan.Change.SetAutoExtend;
-import io.lumeo.storage.plan.Change.SetDiscards;
-import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
 import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Plans for thin pools: data, metadata and its repair spare, options and autoextend.
@@ -32,7 +31,6 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   private static final long MIN_CHUNK_BYTES = 64L << 10;
   private static final long MAX_CHUNK_BYTES = 1L << 30;
-  private static final Set<String> DISCARDS = Set.of("ignore", "nopassdown", "passdown");
 
   /// A profile under which LVM never extends, whatever the host's settings say.
   private static final String NEVER_EXTEND_PROFILE = "lumeo-never";
@@ -359,80 +357,98 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .expect("the readable metadata is saved in %s.gz", file);
   }
 
-  ExecutablePlan<LvmPlanStep> setDiscards(SetDiscards change) throws StorageException {
-    var pool = pool(change.pool());
-    if (!DISCARDS.contains(change.mode())) {
-      throw new Refused(
-          "invalid discard mode '%s': expected ignore, nopassdown or passdown"
-              .formatted(HumanFormat.sanitize(change.mode())));
-    }
+  ExecutablePlan<LvmPlanStep> setProperties(Change.SetProperties change) throws StorageException {
+    var pool = pool(change.target());
+    var wanted = change.properties();
     builder.affects(pool);
-    var now = pool.discards();
-    if (now.equals(change.mode())) {
-      return builder.noChange("%s already has this setting".formatted(pool.fullName()));
+    if (wanted.has(PropertyTable.DISCARD)) {
+      setDiscards(pool, wanted.format(PropertyTable.DISCARD));
     }
-    if (pool.active() && (now.equals("ignore") || change.mode().equals("ignore"))) {
+    if (wanted.has(PropertyTable.ERROR_IF_NO_SPACE)) {
+      setErrorIfNoSpace(pool, wanted.get(PropertyTable.ERROR_IF_NO_SPACE));
+    }
+    if (wanted.has(PropertyTable.AUTO_EXTEND)) {
+      setAutoExtend(pool, toRule(wanted.get(PropertyTable.AUTO_EXTEND)));
+    }
+    return builder.setProperties(change).build();
+  }
+
+  private LvmPlanBuilder backUpOnce() {
+    return builder.steps().isEmpty() ? builder.backUp() : builder;
+  }
+
+  private void setDiscards(LogicalVolumeRow pool, String mode) throws Refused {
+    var now = pool.discards();
+    if (now.equals(mode)) {
+      return;
+    }
+    if (pool.active() && (now.equals("ignore") || mode.equals("ignore"))) {
       throw new Refused(
           ("cannot turn discards on or off while %s is active; deactivate the pool and its"
                   + " volumes first")
               .formatted(pool.fullName()));
     }
-    return builder
-        .backUp()
+    backUpOnce()
         .step(
             LvmPlanStep.on(
                     pool,
-                    "set the discard mode of %s to %s".formatted(pool.fullName(), change.mode()),
-                    LvmCommandBuilder.of("lvchange", "--discards", change.mode(), pool.fullName()),
-                    new PlanStepCondition.Discards(pool.uuid(), pool.fullName(), change.mode()))
+                    "set the discard mode of %s to %s".formatted(pool.fullName(), mode),
+                    LvmCommandBuilder.of("lvchange", "--discards", mode, pool.fullName()),
+                    new PlanStepCondition.Discards(pool.uuid(), pool.fullName(), mode))
                 .withUndo(LvmCommandBuilder.of("lvchange", "--discards", now, pool.fullName())))
-        .expect("%s: discards %s → %s", pool.fullName(), now, change.mode())
-        .build();
+        .expect("%s: discards %s → %s", pool.fullName(), now, mode);
   }
 
-  ExecutablePlan<LvmPlanStep> setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageException {
-    var pool = pool(change.pool());
-    var name = pool.fullName();
-    builder.affects(pool);
-    if (pool.errorsWhenFull() == change.enabled()) {
-      return builder.noChange("%s already has this setting".formatted(name));
+  private void setErrorIfNoSpace(LogicalVolumeRow pool, boolean enabled) throws StorageException {
+    if (pool.errorsWhenFull() == enabled) {
+      return;
     }
     LvmChangeValidator.requireHealthyPool(context.host(), pool);
-    var done = new PlanStepCondition.ErrorsWhenFull(pool.uuid(), name, change.enabled());
-    return builder
-        .backUp()
+    var name = pool.fullName();
+    var done = new PlanStepCondition.ErrorsWhenFull(pool.uuid(), name, enabled);
+    backUpOnce()
         .step(
             LvmPlanStep.on(
                     pool,
                     "set the behavior of %s when full".formatted(name),
-                    errorWhenFull(name, change.enabled()),
+                    errorWhenFull(name, enabled),
                     done)
-                .withUndo(errorWhenFull(name, !change.enabled())))
-        .expect("%s", done.description())
-        .build();
+                .withUndo(errorWhenFull(name, !enabled)))
+        .expect("%s", done.description());
   }
 
   private static List<String> errorWhenFull(String pool, boolean enabled) {
     return LvmCommandBuilder.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
   }
 
-  ExecutablePlan<LvmPlanStep> setAutoExtend(SetAutoExtend change) throws StorageException {
-    var pool = pool(change.pool());
-    var rule = change.rule();
-    checkRule(rule);
+  private static @Nullable AutoExtendRule toRule(AutoExtend wanted) throws StorageException {
+    return switch (wanted) {
+      case AutoExtend.Off _ -> null;
+      case AutoExtend.ByPercent(var threshold, var step, _) when threshold < 50 ->
+          throw new Refused(
+              "the auto-extend threshold must be 50 to 99 %% and the step 1 to 1000 %%, not %d %% and %d %%"
+                  .formatted(threshold, step));
+      case AutoExtend.ByPercent by -> by.toRule();
+      case AutoExtend.BySize _, AutoExtend.UpTo _ ->
+          throw new StorageException.Unsupported(
+              "by itself, LVM extends a pool only by a percentage, without a maximum");
+    };
+  }
+
+  private void setAutoExtend(LogicalVolumeRow pool, @Nullable AutoExtendRule rule)
+      throws StorageException {
     if (rule != null && !context.host().settings().monitoring()) {
       throw new Refused(
           ("LVM monitoring is disabled on this host, so %s would never be extended; set"
                   + " activation/monitoring to 1 in lvm.conf first")
               .formatted(pool.fullName()));
     }
-    builder.affects(pool).backUp();
     var profile =
         rule == null
             ? NEVER_EXTEND_PROFILE
             : "lumeo-%d-%d".formatted(rule.thresholdPercent(), rule.stepPercent());
     var directory = context.host().settings().profileDirectory();
-    builder
+    backUpOnce()
         .step(
             LvmPlanStep.harmless(
                 "create the profile directory", List.of("mkdir", "-p", "-m", "755", directory)))
@@ -445,7 +461,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                     new PlanStepCondition.HasProfile(pool.uuid(), pool.fullName(), profile))
                 .withUndo(restoreProfileCommand(pool)));
     if (rule == null) {
-      return builder.expect("LVM does not auto-extend %s", pool.fullName()).build();
+      builder.expect("LVM does not auto-extend %s", pool.fullName());
+      return;
     }
     builder.step(
         LvmPlanStep.of(
@@ -458,27 +475,13 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
           "LVM cannot enforce a maximum size for %s; the limit of %s is only monitored",
           pool.fullName(), HumanFormat.bytes(rule.maximumBytes()));
     }
-    return builder
+    builder
         .expect(
             "LVM extends %s by %d %% when it is %d %% full",
             pool.fullName(), rule.stepPercent(), rule.thresholdPercent())
         .note(
             "above %d %% usage, LVM rejects new thin volumes and snapshots",
-            rule.thresholdPercent())
-        .build();
-  }
-
-  private static void checkRule(@Nullable AutoExtendRule rule) throws Refused {
-    if (rule != null
-        && (rule.thresholdPercent() < 50
-            || rule.thresholdPercent() > 99
-            || rule.stepPercent() < 1
-            || rule.stepPercent() > 1000)) {
-      throw new Refused(
-          ("the auto-extend threshold must be 50 to 99 %% and the step 1 to 1000 %%, not %d"
-                  + " %% and %d %%")
-              .formatted(rule.thresholdPercent(), rule.stepPercent()));
-    }
+            rule.thresholdPercent());
   }
 
   private static LvmPlanStep writeProfile(

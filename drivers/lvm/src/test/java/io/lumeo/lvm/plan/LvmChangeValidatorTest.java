@@ -25,6 +25,10 @@ import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.VolumeSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -141,7 +145,8 @@ class LvmChangeValidatorTest {
   }
 
   private static Change encrypted(long bytes, String keyFile) {
-    return new Change.CreateVolume(SimulatedHost.GROUP_UUID, "new", bytes, none(), keyFile);
+    return new Change.CreateVolume(
+        SimulatedHost.GROUP_UUID, "new", bytes, none(), keyFile, null, VolumeSettings.NONE);
   }
 
   private void check(RejectionCase guard) {
@@ -523,8 +528,10 @@ class LvmChangeValidatorTest {
         "monitoring is disabled",
         h -> {
           h.monitoring = false;
-          return new Change.SetAutoExtend(
-              h.pool("p", 100).uuid, new AutoExtendRule(70, 20, true, null));
+          return Change.SetProperties.of(
+              h.pool("p", 100).uuid,
+              PropertyTable.AUTO_EXTEND,
+              AutoExtend.of(new AutoExtendRule(70, 20, true, null)));
         });
     guard(
         "aPoolWhoseTransactionIdIsNotLvmsIsNotChanged",
@@ -609,19 +616,18 @@ class LvmChangeValidatorTest {
         "discardsAreNotTurnedOffInAnActivePool",
         Refused.class,
         "cannot turn discards on or off",
-        h -> new Change.SetDiscards(h.pool("p", 100).uuid, "ignore"));
-    guard(
-        "discardsAreNotTreatedAsSomethingElse",
-        Refused.class,
-        "invalid discard mode",
-        h -> new Change.SetDiscards(h.pool("p", 100).uuid, "--help"));
+        h ->
+            Change.SetProperties.of(
+                h.pool("p", 100).uuid, PropertyTable.DISCARD, DiscardPolicy.IGNORE));
     guard(
         "aPoolDoesNotExtendItselfAt40Percent",
         Refused.class,
         "not 40 %",
         h ->
-            new Change.SetAutoExtend(
-                h.pool("p", 100).uuid, new AutoExtendRule(40, 20, true, null)));
+            Change.SetProperties.of(
+                h.pool("p", 100).uuid,
+                PropertyTable.AUTO_EXTEND,
+                AutoExtend.of(new AutoExtendRule(40, 20, true, null))));
     guard(
         "aPoolIsNotDeactivatedAsAVolume",
         Refused.class,
@@ -879,8 +885,8 @@ class LvmChangeValidatorTest {
     guard(
         "thereAreNoQuotas",
         Unsupported.class,
-        "no quotas",
-        h -> new Change.SetQuota(h.thick("a", 10).uuid, MIB));
+        "quota is not supported",
+        h -> Change.SetProperties.of(h.thick("a", 10).uuid, PropertyTable.QUOTA, MIB));
     guard(
         "nothingOfOthersIsPurged",
         Refused.class,

@@ -26,6 +26,9 @@ import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -455,7 +458,10 @@ class LvmPlansTest {
     var pool = host.pool("pool", 200);
     var on =
         system.plan(
-            new Change.SetAutoExtend(pool.uuid, new AutoExtendRule(70, 20, true, 900 * MIB)));
+            Change.SetProperties.of(
+                pool.uuid,
+                PropertyTable.AUTO_EXTEND,
+                AutoExtend.of(new AutoExtendRule(70, 20, true, 900 * MIB))));
     assertThat(commands(on))
         .containsExactly(
             "tee /etc/lvm/profile/lumeo-70-20.profile",
@@ -468,7 +474,7 @@ class LvmPlansTest {
     assertThat(host.files.get("/etc/lvm/profile/lumeo-70-20.profile"))
         .contains("thin_pool_autoextend_threshold=70");
     assertThat(pool.monitored).isTrue();
-    apply(new Change.SetAutoExtend(pool.uuid, null));
+    apply(Change.SetProperties.of(pool.uuid, PropertyTable.AUTO_EXTEND, new AutoExtend.Off()));
     assertThat(pool.profile).isEqualTo("lumeo-never");
   }
 
@@ -697,9 +703,15 @@ class LvmPlansTest {
     assertThat(apply(new Change.SetTags(data.uuid, new TreeSet<>(Set.of("new")), NONE)).result())
         .isEqualTo(Result.UNCHANGED);
     assertThat(apply(new Change.Rename(data.uuid, "data")).result()).isEqualTo(Result.UNCHANGED);
-    assertThat(apply(new Change.SetDiscards(pool.uuid, "passdown")).result())
+    assertThat(
+            apply(Change.SetProperties.of(pool.uuid, PropertyTable.DISCARD, DiscardPolicy.PASSDOWN))
+                .result())
         .isEqualTo(Result.UNCHANGED);
-    assertThat(commands(system.plan(new Change.SetDiscards(pool.uuid, "nopassdown"))))
+    assertThat(
+            commands(
+                system.plan(
+                    Change.SetProperties.of(
+                        pool.uuid, PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN))))
         .containsExactly("lvchange --discards nopassdown vg/pool");
     assertThat(apply(new Change.AddDevices(SimulatedHost.GROUP_UUID, List.of("/dev/sda"))).result())
         .isEqualTo(Result.UNCHANGED);

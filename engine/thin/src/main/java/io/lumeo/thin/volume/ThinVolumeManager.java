@@ -684,7 +684,7 @@ public final class ThinVolumeManager implements Closeable {
 
   /// Clones the volume with this id.
   ///
-  /// @param quotaBytes the limit on the clone's mapped bytes, or null to inherit the origin's
+  /// @param quotaBytes the limit on the clone's mapped bytes, or null for no limit
   /// @param uuid the UUID of a lost volume that the clone replaces, or null
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the name is taken

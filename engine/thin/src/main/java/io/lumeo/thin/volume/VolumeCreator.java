@@ -200,9 +200,7 @@ final class VolumeCreator {
                 origin.name(),
                 now,
                 VolumeValidator.validateTags(request.tags()),
-                kind == ThinVolume.Kind.CLONE && quotaBytes == null
-                    ? origin.quotaBytes()
-                    : quotaBytes,
+                quotaBytes,
                 origin.externalOrigin(),
                 uuid,
                 origin.lostRanges());

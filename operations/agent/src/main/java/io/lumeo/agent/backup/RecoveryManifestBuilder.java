@@ -19,10 +19,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -36,11 +34,9 @@ public record RecoveryManifestBuilder(
 
   /// Builds the manifest.
   ///
-  /// @param backedUp the UUID of the volume in the backup. Only its options are read, since each
-  ///   costs a request
   /// @param repository the address that the backup goes to
   public RecoveryManifest build(
-      Inventory inventory, String backedUp, String repository, BackupCatalog.Contents catalog)
+      Inventory inventory, String repository, BackupCatalog.Contents catalog)
       throws StorageException {
     try {
       var file = configuration.flatMap(Configuration::file).filter(Files::exists);
@@ -59,8 +55,7 @@ public record RecoveryManifestBuilder(
                 volume.tags().stream()
                     .filter(VolumeTags::isRestorable)
                     .collect(Collectors.toCollection(TreeSet::new)),
-                volume.attributes().quotaBytes(),
-                volume.uuid().equals(backedUp) ? options(inventory, volume) : Map.of(),
+                volume.properties(),
                 mounts.stream()
                     .filter(entry -> mounts(entry, host, inventory, volume))
                     .map(entry ->
@@ -100,9 +95,9 @@ public record RecoveryManifestBuilder(
                 .filter(volume -> volume.attributes().externalOrigin() != null)
                 .mapToLong(Volume::sizeBytes)
                 .sum(),
-        pool.dataFile() == null || pool.options() == null
+        pool.dataFile() == null
             ? null
-            : new RecoveryManifest.PoolProperties(pool.unitBytes(), pool.options()),
+            : new RecoveryManifest.PoolProperties(pool.unitBytes(), pool.properties()),
         catalog.pending().isCopy(),
         omitted(inventory));
   }
@@ -135,25 +130,6 @@ public record RecoveryManifestBuilder(
       }
     }
     return List.copyOf(omitted);
-  }
-
-  /// A driver reports the option `min-replicas` as the detail `minReplicas`.
-  private Map<String, String> options(Inventory inventory, Volume volume) throws StorageException {
-    var known =
-        inventory.pool(volume.pool()).map(pool -> pool.traits().volumeOptions()).orElse(List.of());
-    var options = new TreeMap<String, String>();
-    if (!known.isEmpty()) {
-      host.system()
-          .monitoring()
-          .details(volume.uuid())
-          .forEach((key, value) ->
-              known.stream()
-                  .filter(option ->
-                      option.name().replace("-", "").equalsIgnoreCase(key)
-                          && option.choices().contains(String.valueOf(value)))
-                  .forEach(option -> options.put(option.name(), String.valueOf(value))));
-    }
-    return options;
   }
 
   /// Whether a line of fstab mounts a volume.

@@ -7,8 +7,9 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -45,17 +46,22 @@ record ChangeAuditFields(Change change, Optional<Inventory> seen) {
         .ifPresent(volume -> {
           fields.put("name", VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name()));
           fields.put("sizeBytes", volume.sizeBytes());
-          fields.put("tags", List.copyOf(volume.tags()));
+          fields.put(
+              "tags", volume.tags().stream().filter(tag -> !PropertyTags.isProperty(tag)).toList());
           fields.put("origin", volume.origin());
-          fields.put("quotaBytes", volume.attributes().quotaBytes());
+          fields.put("properties", values(volume.properties()));
         });
     seen.pool(uuid)
         .ifPresent(pool -> {
           fields.put("name", seen.nameOf(pool));
           fields.put("sizeBytes", pool.data().sizeBytes());
-          fields.put("options", pool.options());
+          fields.put("properties", values(pool.properties()));
         });
     return fields;
+  }
+
+  private static @Nullable Map<String, Object> values(PropertyValues properties) {
+    return properties.isEmpty() ? null : properties.toJson();
   }
 
   private static SortedMap<String, String> text(Map<String, @Nullable Object> fields) {

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 public record AutoExtendRuleSet(List<GrowthSettings> growth) {
 
   /// The rule that holds for a pool's data.
-  Optional<GrowthSettings> of(Inventory inventory, Pool pool) {
+  public Optional<GrowthSettings> of(Inventory inventory, Pool pool) {
     var name = inventory.nameOf(pool);
     return growth.stream()
         .filter(rule -> rule.host().matches(inventory.system()))

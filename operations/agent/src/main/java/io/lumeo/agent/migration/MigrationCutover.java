@@ -12,16 +12,15 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -311,20 +310,13 @@ public final class MigrationCutover {
       throws StorageException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
-    var access =
-        targetState.pool().supports(StorageCapability.IO_LIMITS)
-            ? VolumeAccessSettings.limitedTo(old.ioLimits())
-            : null;
+    var kept =
+        old.properties()
+            .keptBy(Property.Operation.MIGRATION)
+            .filter(targetState.pool().traits()::supports);
     var clone =
         new Change.CreateClone(
-            copy,
-            migration.draftName(targetState),
-            false,
-            tags,
-            null,
-            new TreeMap<>(),
-            null,
-            access);
+            copy, migration.draftName(targetState), false, tags, VolumeSettings.of(kept), null);
     var draft = run.create(run.target(), clone, copy);
     run.snapshot(
         run.target(),

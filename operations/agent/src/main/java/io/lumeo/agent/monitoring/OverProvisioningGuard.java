@@ -43,7 +43,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
                   new Provision(
                       inventory.dataPool(create.pool()).map(Pool::uuid).orElse(create.pool()),
                       create.sizeBytes(),
-                      traits -> traits.replicasFor(create.options())));
+                      traits -> traits.replicasFor(create.properties())));
           case Change.CreateClone clone ->
               inventory.volume(clone.source()).map(it -> Provision.of(it, it.sizeBytes()));
           case Change.ExtendVolume to ->

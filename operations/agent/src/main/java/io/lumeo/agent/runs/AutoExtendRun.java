@@ -24,6 +24,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -519,7 +521,12 @@ public final class AutoExtendRun {
     var reason =
         "delegated to the storage system, which extends it by %d %% when it is %d %% full"
             .formatted(rule.stepPercent(), rule.thresholdPercent());
-    var result = attempt(item, DELEGATE, new Change.SetAutoExtend(item.uuid(), rule), reason);
+    var result =
+        attempt(
+            item,
+            DELEGATE,
+            Change.SetProperties.of(item.uuid(), PropertyTable.AUTO_EXTEND, AutoExtend.of(rule)),
+            reason);
     if (result.isSuccess()) {
       context.resolve(POOL_NOT_MONITORED, item.name());
     } else {

@@ -10,7 +10,6 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SnapshotUploader;
 import io.lumeo.copies.backup.VolumeBackup;
@@ -59,11 +58,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
 
           var manifest =
               new RecoveryManifestBuilder(host, configuration, FstabFile.SYSTEM)
-                  .build(
-                      inventory,
-                      SnapshotCopier.originOf(snapshot),
-                      session.address(),
-                      session.catalog().read());
+                  .build(inventory, session.address(), session.catalog().read());
           try (var io =
               JobIoMeter.start(
                   snapshot.pool(), "backup", "%s to %s".formatted(name, repository.name()))) {

@@ -17,6 +17,9 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -264,8 +267,9 @@ public record IneffectiveSetting(
 
     void trim(Inventory inventory, Volume volume) {
       var name = inventory.nameOf(volume);
-      var options = inventory.pool(volume.pool()).map(Pool::options).orElse(null);
-      if (options != null && "ignore".equals(options.discards())) {
+      var properties =
+          inventory.pool(volume.pool()).map(Pool::properties).orElse(PropertyValues.NONE);
+      if (properties.get(PropertyTable.DISCARD) == DiscardPolicy.IGNORE) {
         never(
             Kind.DISCARDS_IGNORED,
             volume.uuid(),

@@ -25,6 +25,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -476,8 +478,10 @@ class AutoExtendRunTest {
         .satisfies(plan ->
             assertThat(plan.change())
                 .isEqualTo(
-                    new Change.SetAutoExtend(
-                        thin().uuid(), new Pool.AutoExtendRule(80, 20, true, null))));
+                    Change.SetProperties.of(
+                        thin().uuid(),
+                        PropertyTable.AUTO_EXTEND,
+                        AutoExtend.of(new Pool.AutoExtendRule(80, 20, true, null)))));
     assertThat(fixture.records("grow.delegate").getFirst().entry().reason())
         .contains("which extends it by 20 % when it is 80 % full");
     assertThat(grow(DELEGATED).lines()).isEmpty();

@@ -47,7 +47,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -1623,9 +1622,7 @@ class SnapshotSchedulerTest {
   void snapshotsOfDeletedVolumesExpireUnlessTheTrashAHoldOrTheClockObjects() throws Exception {
     var pool = system.inventory().volume(home).orElseThrow().pool();
     system.apply(
-        system.plan(
-            new Change.CreateVolume(
-                pool, "claim", GIB, new TreeSet<>(), null, null, null, new TreeMap<>())),
+        system.plan(new Change.CreateVolume(pool, "claim", GIB, new TreeSet<>())),
         ProgressMonitor.none());
     var claim = new VolumeNameResolver(system.inventory()).volume("claim").uuid();
     var terms =

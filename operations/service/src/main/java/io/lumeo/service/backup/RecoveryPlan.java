@@ -15,13 +15,15 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.VolumeSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -90,8 +92,8 @@ record RecoveryPlan(
             .toList()) {
       var backup = volume.getValue();
       var properties = selection.propertiesOf(backup);
-      if (pool.filter(it -> !it.traits().volumeOptions().isEmpty()).isPresent()) {
-        // Only the volume's own backup has its options.
+      if (pool.filter(it -> it.traits().supports(PropertyTable.REPLICAS)).isPresent()) {
+        // Up to 0.3.0, only the volume's own backup had its replica counts.
         properties =
             restore
                 .manifest(backup)
@@ -129,19 +131,18 @@ record RecoveryPlan(
         volume.name,
         true,
         tags,
-        null,
-        new TreeMap<>(),
-        volume.keepsUuid ? volume.backup.volumeUuid() : null,
-        null);
+        VolumeSettings.NONE,
+        volume.keepsUuid ? volume.backup.volumeUuid() : null);
   }
 
-  /// The settings of a new pool. Its size depends on the new disk, and a pool without zeroing would
-  /// show one volume's deleted data to another.
+  /// The settings of a new pool. Its size depends on the new disk.
   PoolSpec poolSpec() {
     return selection
         .machine()
         .map(RecoveryManifest.MachineProperties::pool)
-        .map(lost -> PoolSpec.like(lost.blockBytes(), lost.options()))
+        .map(lost ->
+            new PoolSpec(
+                null, 0, lost.blockBytes(), lost.values().keptBy(Property.Operation.BACKUP)))
         .orElse(PoolSpec.DEFAULT);
   }
 
@@ -170,7 +171,7 @@ record RecoveryPlan(
   List<String> grants() {
     return describe(volume ->
         volume.properties.stream()
-            .flatMap(all -> all.access().grants().stream())
+            .flatMap(all -> all.grants().stream())
             .map(grant -> "%s has access to %s".formatted(grant.grantee(), volume.name)));
   }
 
@@ -206,26 +207,15 @@ record RecoveryPlan(
         .forEach(backup -> lines.add("some data: " + VolumeRestore.describeSalvage(backup)));
     addNames(lines, "UUIDs, by which Kubernetes knows volumes, of", volume -> !volume.keepsUuid);
     addNames(lines, "the backup history of", volume -> !volume.replacesOriginal);
-    pool.ifPresent(target -> {
-      addNames(
-          lines,
-          "the quota of",
-          volume ->
-              !target.supports(StorageCapability.QUOTA)
-                  && volume
-                      .properties
-                      .map(RecoveryManifest.VolumeProperties::quotaBytes)
-                      .isPresent());
-      addNames(
-          lines,
-          "the I/O limits of",
-          volume ->
-              !target.supports(StorageCapability.IO_LIMITS)
-                  && volume
-                      .properties
-                      .filter(all -> all.access().ioLimits().isLimited())
-                      .isPresent());
-    });
+    for (var property : PropertyTable.of(Property.Scope.VOLUME)) {
+      if (!isRecovered(property)
+          || pool.filter(it -> !it.traits().supports(property)).isPresent()) {
+        addNames(
+            lines,
+            "the property %s of".formatted(property),
+            volume -> volume.properties.filter(all -> all.values().has(property)).isPresent());
+      }
+    }
     lines.addAll(
         selection
             .machine()
@@ -235,8 +225,11 @@ record RecoveryPlan(
         "snapshots, holds, and the origins and creation times of volumes; attachments and blocked guests");
     lines.add(
         pool.isEmpty()
-            ? "the pool's UUID, size, low-water mark, auto-extend, zeroing and read-only settings"
-            : "the pool's UUID, size and options");
+            ? PropertyTable.of(Property.Scope.POOL).stream()
+                .filter(it -> !isRecovered(it))
+                .map(Property::name)
+                .collect(Collectors.joining(", ", "the pool's UUID, size, ", ""))
+            : "the pool's UUID, size and properties");
     lines.add("the state database (users, tokens, silences and history) and the audit log");
     configuration
         .map(ConfigurationRecovery::result)
@@ -252,6 +245,10 @@ record RecoveryPlan(
           }
         });
     return lines.stream().map(HumanFormat::escape).toList();
+  }
+
+  private static boolean isRecovered(Property<?> property) {
+    return property.keptBy().contains(Property.Operation.BACKUP);
   }
 
   private void addNames(List<String> lines, String subject, Predicate<PlannedVolume> isAffected) {

@@ -3,7 +3,6 @@ package io.lumeo.service.backup;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
-import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
@@ -19,21 +18,19 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -97,7 +94,7 @@ record VolumeRestore(
               ? manifest(backup).flatMap(all -> all.propertiesOf(backup))
               : Optional.<RecoveryManifest.VolumeProperties>empty();
       properties.stream()
-          .flatMap(all -> all.access().grants().stream())
+          .flatMap(all -> all.grants().stream())
           .forEach(grant ->
               context.warn(
                   "the access of %s was not restored; grant it again if it is wanted"
@@ -149,67 +146,51 @@ record VolumeRestore(
         .formatted(backup.name());
   }
 
-  /// Creates the volume with those properties that the target accepts.
+  /// Creates the volume with those tags, grants and properties that the target accepts.
   void createVolume(
       SnapshotCopyRun run,
       SnapshotCopyTarget there,
       Change.CreateClone clone,
-      Optional<RecoveryManifest.VolumeProperties> properties)
+      Optional<RecoveryManifest.VolumeProperties> saved)
       throws StorageException {
     var system = there.host().system();
-    var name = clone.name();
     var change = clone;
-    var wanted = new ArrayList<UnaryOperator<Change.CreateClone>>();
-    if (properties.isPresent()) {
-      var tags = new TreeSet<>(change.tags());
-      tags.addAll(properties.get().plainTags());
-      var access = properties.get().access();
-      if (!there.pool().capabilities().contains(StorageCapability.IO_LIMITS)
-          && access.ioLimits().isLimited()) {
-        access = new VolumeAccessSettings(access.grants(), IoLimits.NONE);
-        context.warn(
-            "the I/O limits of %s were not restored: this pool cannot enforce them"
-                .formatted(name));
-      }
-      wanted.add(it -> it.withTags(tags));
-      if (access.ioLimits().isLimited() || !access.grants().isEmpty()) {
-        var supported = access;
-        wanted.add(it -> it.withAccess(supported));
-      }
-      Optional.ofNullable(properties.get().quotaBytes())
-          .ifPresent(bytes -> wanted.add(it -> it.withQuotaBytes(bytes)));
-    }
-    for (var property : wanted) {
+    for (var addition : saved.map(all -> additions(clone.name(), all)).orElse(List.of())) {
       try {
-        var extended = property.apply(change);
+        var extended = addition.apply(change);
         var _ = system.plan(extended);
         change = extended;
       } catch (Refused | StorageException.Unsupported refusal) {
-        context.warn("a property of %s was not restored: %s".formatted(name, refusal.getMessage()));
-      }
-    }
-    var created =
-        run.applier().applyOrThrow(system, change).volumes().stream()
-            .filter(uuid -> !uuid.equals(clone.source()))
-            .toList();
-    var options = properties.map(RecoveryManifest.VolumeProperties::options).orElse(Map.of());
-    // A clone starts with the options of the restored snapshot, which are the pool's defaults.
-    for (var option : there.pool().traits().volumeOptions()) {
-      var value = option.valueIn(options);
-      try {
-        if (!value.equals(option.defaultValue())) {
-          run.applier()
-              .applyOrThrow(
-                  system,
-                  new Change.SetVolumeOptions(
-                      created.getFirst(), new TreeMap<>(Map.of(option.name(), value))));
-        }
-      } catch (Refused | StorageException.Unsupported refusal) {
         context.warn(
-            "%s=%s of %s was not restored: %s"
-                .formatted(option.name(), value, name, refusal.getMessage()));
+            "a property of %s was not restored: %s".formatted(clone.name(), refusal.getMessage()));
       }
     }
+    run.applier().applyOrThrow(system, change);
+  }
+
+  private List<UnaryOperator<Change.CreateClone>> additions(
+      String name, RecoveryManifest.VolumeProperties saved) {
+    var additions = new ArrayList<UnaryOperator<Change.CreateClone>>();
+    additions.add(clone -> {
+      var tags = new TreeSet<>(clone.tags());
+      tags.addAll(saved.plainTags());
+      return clone.withTags(tags);
+    });
+    if (!saved.grants().isEmpty()) {
+      additions.add(
+          clone -> clone.withSettings(new VolumeSettings(clone.properties(), saved.grants())));
+    }
+    for (var property : saved.values().properties()) {
+      var value = saved.values().filter(property::equals);
+      if (property.keptBy().contains(Property.Operation.BACKUP)) {
+        additions.add(clone ->
+            clone.withSettings(
+                new VolumeSettings(clone.properties().with(value), clone.settings().grants())));
+      } else {
+        context.warn("%s of %s was not restored: backups do not keep it".formatted(value, name));
+      }
+    }
+    return additions;
   }
 
   /// Checks the name before the download, which may take hours.

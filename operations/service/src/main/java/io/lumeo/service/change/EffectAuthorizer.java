@@ -15,6 +15,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.Property;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -31,6 +32,11 @@ public record EffectAuthorizer(ServiceContext context) {
   ///
   /// @throws StorageException.Denied if the caller may not have its effect
   public void authorize(StorageSystem system, Change change) throws StorageException {
+    for (var property : change.properties().properties()) {
+      if (property.role() == Property.Role.ADMINISTRATOR) {
+        requireAdministrator("set " + property);
+      }
+    }
     var name =
         change instanceof Change.CreateClone clone
             ? clone.name()

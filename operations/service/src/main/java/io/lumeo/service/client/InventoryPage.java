@@ -82,7 +82,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Inven
           prototype.layout(),
           new Volume.Attributes(
               address,
-              attributes.quotaBytes(),
+              attributes.properties(),
               attributes.externalOrigin(),
               attributes.exclusiveBytes(),
               attributes.dataPool(),

@@ -1,7 +1,10 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param exclusiveBytes the space that deleting it would free; null if never computed
 /// @param countedAt when the exclusive space was computed
 /// @param origin the name of its origin
+/// @param properties those that differ from their defaults
 /// @param export its current NBD URI or device
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param until when it expires from the trash; null if it is not trashed
@@ -32,7 +36,7 @@ public record VolumeListRow(
     @Nullable String origin,
     @Nullable Instant createdAt,
     List<String> tags,
-    @Nullable Long quotaBytes,
+    @JsonFields(PropertyForms.Listed.class) PropertyValues properties,
     @Nullable String externalOrigin,
     @Nullable String export,
     @Nullable Instant backedUpAt,

@@ -22,6 +22,8 @@ import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyTags;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,12 +33,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -155,8 +155,8 @@ public final class VolumeLister {
 
   /// The properties of one volume as JSON values, with its space counted now.
   ///
-  /// @param tags selects the tags to include
-  public Map<String, @Nullable Object> show(VolumeLookup ref, UnaryOperator<List<String>> tags)
+  /// @param isForPeople whether to format the tags and properties for display
+  public Map<String, @Nullable Object> show(VolumeLookup ref, boolean isForPeople)
       throws IOException {
     return new InventoryService(context)
         .read(
@@ -169,7 +169,7 @@ public final class VolumeLister {
                   backupHealthCheck()
                       .withoutVanishedBackups(List.of(ref.resolve(names)), target)
                       .getFirst(),
-                  tags);
+                  isForPeople);
             });
   }
 
@@ -255,8 +255,7 @@ public final class VolumeLister {
   }
 
   private static @Nullable String unwritableReason(Pool pool) {
-    var options = pool.options();
-    if (options != null && Objects.equals(options.readOnly(), true)) {
+    if (pool.properties().get(PropertyTable.READ_ONLY)) {
       return null; // read-only by choice
     }
     var full = "is full: writes that need new space wait or fail";
@@ -302,10 +301,7 @@ public final class VolumeLister {
   }
 
   private Map<String, @Nullable Object> fields(
-      ObservedSystem target,
-      VolumeNameResolver names,
-      Volume volume,
-      UnaryOperator<List<String>> tags)
+      ObservedSystem target, VolumeNameResolver names, Volume volume, boolean isForPeople)
       throws IOException {
     var one = List.of(volume);
     var counts = counts(target, names.inventory(), one, false);
@@ -319,7 +315,10 @@ public final class VolumeLister {
     var row = rows(names, one, counts).getFirst();
     var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(row));
     fields.remove("until");
-    fields.put("tags", tags.apply(row.tags()));
+    if (isForPeople) {
+      fields.put("tags", VolumeTags.forDisplay(row.tags()));
+      fields.replace("properties", row.properties().toString());
+    }
     var mapped = row.mappedBytes();
     var exclusive = row.exclusiveBytes();
     var details = target.reader().monitoring().details(volume.uuid());
@@ -488,8 +487,8 @@ public final class VolumeLister {
         count == null ? null : count.countedAt(),
         origin,
         volume.createdAt(),
-        List.copyOf(volume.tags()),
-        volume.attributes().quotaBytes(),
+        volume.tags().stream().filter(tag -> !PropertyTags.isProperty(tag)).toList(),
+        volume.properties(),
         volume.attributes().externalOrigin(),
         volume.attributes().address(),
         VolumeTags.lastBackupIn(volume.tags()).orElse(null),

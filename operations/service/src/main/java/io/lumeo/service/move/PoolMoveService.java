@@ -32,6 +32,7 @@ import io.lumeo.service.pool.PoolUnitService;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.PoolMoveRecord;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -215,8 +216,7 @@ public record PoolMoveService(LocalServiceContext context) {
     }
 
     var pool = inventory.pools().getFirst();
-    boolean isReserved =
-        pool.options() != null && Boolean.TRUE.equals(pool.options().reserveSpace());
+    boolean isReserved = pool.properties().get(PropertyTable.RESERVE_SPACE);
     long bytes =
         (isReserved ? pool.data().sizeBytes() : pool.data().usedBytes())
             + Objects.requireNonNull(pool.metadata()).sizeBytes()

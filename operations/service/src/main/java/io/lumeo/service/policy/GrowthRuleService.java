@@ -12,19 +12,22 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.config.ConfigurationChecker;
-import io.lumeo.storage.Volume;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.AutoExtend;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Lists and edits the growth rules of single volumes. An edit is activated immediately.
+/// Lists and edits the growth rules of single volumes and pools. An edit is activated immediately.
 public record GrowthRuleService(ServiceContext context) {
   /// A growth rule for volumes.
   ///
@@ -70,31 +73,122 @@ public record GrowthRuleService(ServiceContext context) {
     var volume = names.volume(address.path());
     var host = names.inventory().system();
     var path = names.inventory().nameOf(volume);
-    if (maximumBytes != null && maximumBytes <= volume.sizeBytes()) {
+    checkMaximum(path, volume.sizeBytes(), maximumBytes);
+    var rule =
+        write(
+            address.system(),
+            new Subject(host, "volume", volume.uuid(), path),
+            keys(threshold, step, maximumBytes),
+            reason);
+    return GrowthRuleView.of(rule);
+  }
+
+  /// Adds, changes or removes the rule of a pool.
+  ///
+  /// @throws StorageException if the rule would have no effect
+  public void setForPool(String system, String uuid, AutoExtend wanted) throws IOException {
+    var inventory = context.readConfigured(system).inventory();
+    var pool = inventory.pool(uuid).orElseThrow();
+    var subject = Subject.of(inventory, pool);
+    var own = subject.ownRule(context.configurationStore(system).read());
+    var maximum = wanted.limitBytes().orElse(null);
+    if (maximum == null
+        && wanted.maximumBytes() != null
+        && own.flatMap(GrowthSettings::maximumBytes).isPresent()) {
+      throw new StorageException.Refused(
+          "growth rule '%s' has a maximum; remove that in the configuration"
+              .formatted(own.orElseThrow().name()));
+    }
+    checkMaximum(subject.path, pool.data().sizeBytes(), maximum);
+    switch (wanted) {
+      case AutoExtend.Off _ -> remove(system, _ -> own.orElseThrow(), "");
+      case AutoExtend.UpTo _ -> write(system, subject, keys(null, null, maximum), "");
+      case AutoExtend.ByPercent(var threshold, var step, _) ->
+          write(system, subject, keys(threshold, step + "%", maximum), "");
+      case AutoExtend.BySize(var threshold, var step, _) ->
+          write(system, subject, keys(threshold, UnitFormat.formatWithUnit(step), maximum), "");
+    }
+  }
+
+  /// The rule that names a pool without a pattern, and applies to no other host.
+  public static Optional<GrowthSettings> ownRule(
+      Configuration configuration, Inventory inventory, Pool pool) {
+    return Subject.of(inventory, pool).ownRule(configuration);
+  }
+
+  /// The volume or pool of a rule.
+  ///
+  /// @param key the key that names it in the rule
+  private record Subject(String host, String key, String uuid, String path) {
+    static Subject of(Inventory inventory, Pool pool) {
+      return new Subject(inventory.system(), "pool", pool.uuid(), inventory.nameOf(pool));
+    }
+
+    boolean isPool() {
+      return key.equals("pool");
+    }
+
+    /// The rule that names it without a pattern, and applies to no other host.
+    Optional<GrowthSettings> ownRule(Configuration configuration) {
+      var kind = isPool() ? GrowthSettings.PoolTarget.class : GrowthSettings.VolumeTarget.class;
+      return configuration.growth().stream()
+          .filter(rule -> kind.isInstance(rule.target()))
+          .filter(rule -> ("/" + path).endsWith("/" + rule.target().glob()))
+          .filter(rule ->
+              configuration.hosts().stream()
+                  .map(HostSettings::name)
+                  .filter(rule.host()::matches)
+                  .toList()
+                  .equals(List.of(host)))
+          .findFirst();
+    }
+  }
+
+  private static void checkMaximum(String path, long sizeBytes, @Nullable Long maximumBytes)
+      throws StorageException.InvalidArgument {
+    if (maximumBytes != null && maximumBytes <= sizeBytes) {
       throw new StorageException.InvalidArgument(
           "'%s' already has %s and could not grow; specify a larger maximum"
-              .formatted(path, HumanFormat.bytes(volume.sizeBytes())));
+              .formatted(path, HumanFormat.bytes(sizeBytes)));
     }
-    var store = context.configurationStore(address.system());
+  }
+
+  private static Map<String, Object> keys(
+      @Nullable Integer threshold, @Nullable String step, @Nullable Long maximumBytes) {
+    var keys = new LinkedHashMap<String, Object>();
+    Optional.ofNullable(threshold).ifPresent(it -> keys.put("threshold", it + "%"));
+    Optional.ofNullable(step)
+        .ifPresent(
+            it -> keys.put("step", it.toUpperCase(Locale.ROOT).replace('I', 'i').replace(" ", "")));
+    Optional.ofNullable(maximumBytes)
+        .ifPresent(it -> keys.put("maximum", UnitFormat.formatWithUnit(it)));
+    return keys;
+  }
+
+  private GrowthSettings write(
+      String system, Subject subject, Map<String, Object> changed, String reason)
+      throws IOException {
+    var store = context.configurationStore(system);
     synchronized (store.monitor()) {
       var before = store.editor();
-      var own = ownRule(before.configuration(), host, path).map(GrowthSettings::name);
-      var name = own.orElseGet(() -> freeName(before.configuration(), volume.name()));
+      var own = subject.ownRule(before.configuration()).map(GrowthSettings::name);
+      var name =
+          own.orElseGet(() ->
+              freeName(
+                  before.configuration(),
+                  subject.path.substring(subject.path.lastIndexOf('/') + 1)));
       var keys = new LinkedHashMap<String, Object>();
       if (own.isEmpty()) {
         keys.put("name", name);
-        keys.put("host", host);
-        keys.put("volume", path);
+        keys.put("host", subject.host);
+        keys.put(subject.key, subject.path);
       }
-      Optional.ofNullable(threshold).ifPresent(it -> keys.put("threshold", it + "%"));
-      Optional.ofNullable(step)
-          .ifPresent(it ->
-              keys.put("step", it.toUpperCase(Locale.ROOT).replace('I', 'i').replace(" ", "")));
-      Optional.ofNullable(maximumBytes).ifPresent(it -> keys.put("maximum", size(it)));
+      keys.putAll(changed);
       var sources = own.isPresent() ? editor(before).set(name, keys) : editor(before).add(keys);
       var after = store.parse(sources);
-      var rule = volumeRules(after).filter(it -> it.name().equals(name)).findFirst().orElseThrow();
-      requireEffective(before.configuration(), host, volume, rule, after.growth());
+      var rule =
+          after.growth().stream().filter(it -> it.name().equals(name)).findFirst().orElseThrow();
+      requireEffective(before.configuration(), subject, rule, after.growth());
       new ConfigurationChecker(context).checkEdit(before.configuration(), after);
       store.checkWritable(sources);
       if (!context.dryRun()) {
@@ -102,9 +196,9 @@ public record GrowthRuleService(ServiceContext context) {
             before.sources(),
             sources,
             reason.isEmpty() ? "set growth rule '%s'".formatted(name) : reason);
-        context.warnIfNoAgent(after, "volumes grow");
+        context.warnIfNoAgent(after, subject.isPool() ? "the pool grows" : "volumes grow");
       }
-      return GrowthRuleView.of(rule);
+      return rule;
     }
   }
 
@@ -113,10 +207,19 @@ public record GrowthRuleService(ServiceContext context) {
   /// @param address its path is the name of the rule, or else of its volume
   /// @throws StorageException if there is no such rule
   public GrowthRuleView remove(StorageAddress address, String reason) throws IOException {
-    var store = context.configurationStore(address.system());
+    return remove(address.system(), configuration -> find(configuration, address), reason);
+  }
+
+  private interface RuleFinder {
+    GrowthSettings find(Configuration configuration) throws StorageException;
+  }
+
+  private GrowthRuleView remove(String system, RuleFinder finder, String reason)
+      throws IOException {
+    var store = context.configurationStore(system);
     synchronized (store.monitor()) {
       var before = store.editor();
-      var rule = find(before.configuration(), address);
+      var rule = finder.find(before.configuration());
       var sources = editor(before).remove(rule.name());
       store.checkWritable(sources);
       if (!context.dryRun()) {
@@ -132,7 +235,7 @@ public record GrowthRuleService(ServiceContext context) {
   /// Formats a step as in the configuration: `20%` or `10G`.
   public static String format(SizeOrPercent step) {
     return switch (step) {
-      case SizeOrPercent.Bytes(var bytes) -> size(bytes);
+      case SizeOrPercent.Bytes(var bytes) -> UnitFormat.formatWithUnit(bytes);
       case SizeOrPercent.Percent(var percent) -> percent + "%";
     };
   }
@@ -167,15 +270,11 @@ public record GrowthRuleService(ServiceContext context) {
   }
 
   private void requireEffective(
-      Configuration configuration,
-      String host,
-      Volume volume,
-      GrowthSettings rule,
-      List<GrowthSettings> all)
+      Configuration configuration, Subject subject, GrowthSettings rule, List<GrowthSettings> all)
       throws IOException {
     var settings =
         configuration.hosts().stream()
-            .filter(it -> it.name().equals(host))
+            .filter(it -> it.name().equals(subject.host))
             .findFirst()
             .orElseThrow();
     var system = context.open(configuration, settings).system();
@@ -186,22 +285,8 @@ public record GrowthRuleService(ServiceContext context) {
     }
     if (rule.target() instanceof GrowthSettings.VolumeTarget target
         && target.fileSystem() == GrowthSettings.FileSystemAction.GROW) {
-      system.plan(new Change.GrowFileSystem(volume.uuid())); // fails without the privileges for it
+      system.plan(new Change.GrowFileSystem(subject.uuid)); // fails without the privileges for it
     }
-  }
-
-  /// The rule that names a volume without a pattern, and applies to no other host.
-  private static Optional<GrowthSettings> ownRule(
-      Configuration configuration, String host, String path) {
-    return volumeRules(configuration)
-        .filter(rule -> ("/" + path).endsWith("/" + rule.target().glob()))
-        .filter(rule ->
-            configuration.hosts().stream()
-                .map(HostSettings::name)
-                .filter(rule.host()::matches)
-                .toList()
-                .equals(List.of(host)))
-        .findFirst();
   }
 
   private static String freeName(Configuration configuration, String volume) {
@@ -224,9 +309,5 @@ public record GrowthRuleService(ServiceContext context) {
 
   private static ConfigListEditor editor(PolicyEditor files) {
     return new ConfigListEditor(files.sources(), "growth", "name");
-  }
-
-  private static String size(long bytes) {
-    return UnitFormat.format(bytes) + (bytes % 1024 == 0 ? "" : "B");
   }
 }

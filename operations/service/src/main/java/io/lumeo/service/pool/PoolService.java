@@ -12,6 +12,8 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.function.Predicate;
@@ -21,12 +23,15 @@ import org.jspecify.annotations.Nullable;
 /// Changes pools of any system. The path of an address may be empty if there is only one thin pool.
 public record PoolService(ServiceContext context) {
 
-  /// Changes one property of a pool or volume group, in a single plan.
+  /// Extends a pool or volume group, or sets its properties, in a single plan.
   public ChangeSetResult update(StorageAddress pool, PoolUpdateRequest wanted) throws IOException {
+    if (!wanted.properties().isEmpty()) {
+      return set(pool, wanted.properties());
+    }
     return ChangeRunner.runOne(
         context,
         pool.system(),
-        names -> wanted.toChange(find(names, pool.path(), Pool::isThin).uuid()));
+        names -> wanted.toExtension(find(names, pool.path(), Pool::isThin).uuid()));
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
@@ -39,33 +44,31 @@ public record PoolService(ServiceContext context) {
         names -> extension(thinPool(names, pool), data, metadata));
   }
 
-  /// Changes the settings of a thin pool, in as many plans as its driver needs.
-  ///
-  /// @param summary for the report
-  public ChangeSetResult configure(StorageAddress pool, PoolUpdateRequest settings, String summary)
-      throws IOException {
-    return ChangeRunner.run(
-        context,
-        pool.system(),
-        names -> {
-          var found = thinPool(names, pool);
-          warnIfReservationIsIneffective(found, settings);
-          return ChangeSet.of(settings.options(found.uuid()).toPortableChanges())
-              .withSummary(summary);
-        });
-  }
-
-  /// Configures auto-extend for a thin pool.
-  ///
-  /// @param settings may contain only the maximum size; without one, the pool keeps its maximum
-  /// @param thresholdPercent 0 to disable
-  public ChangeSetResult autoExtend(
-      StorageAddress pool, PoolUpdateRequest settings, int thresholdPercent, int stepPercent)
-      throws IOException {
-    return ChangeRunner.runOne(
-        context,
-        pool.system(),
-        names -> autoExtendChange(thinPool(names, pool), settings, thresholdPercent, stepPercent));
+  /// Sets properties of a thin pool. Nothing changes unless all are valid.
+  public ChangeSetResult set(StorageAddress address, PropertyValues properties) throws IOException {
+    var handle = context.open(address.system());
+    PoolGrowth.SystemUpdate update =
+        values ->
+            ChangeRunner.run(
+                context,
+                handle,
+                names -> {
+                  var pool = thinPool(names, address);
+                  warnIfReservationIsIneffective(pool, values);
+                  return ChangeSet.of(Change.SetProperties.ofPool(pool.uuid(), values))
+                      .withSummary("set " + properties);
+                });
+    if (!properties.has(PropertyTable.AUTO_EXTEND)) {
+      return update.apply(properties);
+    }
+    var names = handle.resolverFactory().apply(handle.host().system().basicInventory());
+    return new PoolGrowth(
+            context,
+            address.system(),
+            handle.configuration(),
+            names.inventory(),
+            thinPool(names, address))
+        .set(handle, properties, update);
   }
 
   /// Sends a dm-thin message, such as `create_thin 0`.
@@ -142,34 +145,15 @@ public record PoolService(ServiceContext context) {
                 .formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
   }
 
-  private void warnIfReservationIsIneffective(Pool pool, PoolUpdateRequest settings) {
+  private void warnIfReservationIsIneffective(Pool pool, PropertyValues properties) {
     var file = pool.dataFile();
-    if (Boolean.TRUE.equals(settings.reserveSpace())
+    if (properties.get(PropertyTable.RESERVE_SPACE)
         && file != null
         && file.needsSpaceToOverwrite()) {
       context.warn(
           "%s is copy-on-write, so reserved space does not protect its writes; convert it with '%s'"
               .formatted(file.path(), RemedyAction.MOVE_POOL.of("DIRECTORY").command()));
     }
-  }
-
-  private static Change autoExtendChange(
-      Pool pool, PoolUpdateRequest settings, int threshold, int step) throws StorageException {
-    var wanted = settings.options(pool.uuid());
-    if (wanted.hasAdvancedOptions()
-        || wanted.discards() != null
-        || wanted.errorIfNoSpace() != null) {
-      throw new StorageException.InvalidArgument(
-          "an auto-extend threshold can be combined only with a step in percent and a maximum; set other options separately");
-    }
-    var current = pool.autoExtend();
-    var maximum =
-        wanted.autoExtendMaximumBytes() == null && current != null
-            ? current.maximumBytes()
-            : wanted.autoExtendMaximumBytes();
-    return new Change.SetAutoExtend(
-        wanted.pool(),
-        threshold == 0 ? null : new Pool.AutoExtendRule(threshold, step, true, maximum));
   }
 
   private static Pool thinPool(VolumeNameResolver names, StorageAddress address)

@@ -3,26 +3,20 @@ package io.lumeo.service.pool;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.pools.PoolOptionsUpdater;
-import io.lumeo.storage.Pool;
-import io.lumeo.thin.PoolOptions;
+import io.lumeo.pools.PoolProperties;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The format and settings of a new pool.
+/// The format and properties of a new pool.
 ///
 /// @param dataSize in bytes; null for that of an existing file, or most of the free space
 /// @param metadataBytes 0 to derive it from the data size
 public record PoolSpec(
-    @Nullable Long dataSize,
-    long metadataBytes,
-    long blockBytes,
-    boolean skipBlockZeroing,
-    PoolUpdateRequest settings) {
+    @Nullable Long dataSize, long metadataBytes, long blockBytes, PropertyValues properties) {
 
   /// The minimum for a pool in its own directory. The file is sparse, so it costs no space.
   private static final long MIN_DATA_BYTES = 16L << 30;
@@ -33,36 +27,7 @@ public record PoolSpec(
 
   /// A sparse pool about as large as the free space.
   public static final PoolSpec DEFAULT =
-      new PoolSpec(
-          null,
-          0,
-          MIN_BLOCK_BYTES,
-          false,
-          new PoolUpdateRequest(
-              null, null, List.of(), null, null, null, null, null, null, null, null, null, null));
-
-  /// The default size, zeroing and reservation, with the other settings of another pool.
-  public static PoolSpec like(long blockBytes, Pool.Options options) {
-    return new PoolSpec(
-        null,
-        0,
-        blockBytes,
-        false,
-        new PoolUpdateRequest(
-            null,
-            null,
-            List.of(),
-            null,
-            options.discards(),
-            null,
-            null,
-            options.errorIfNoSpace(),
-            options.noSpaceTimeoutSeconds(),
-            null,
-            null,
-            options.commitPeriodSeconds(),
-            null));
-  }
+      new PoolSpec(null, 0, MIN_BLOCK_BYTES, PropertyValues.NONE);
 
   /// Computes the format of a new pool in `files`.
   ///
@@ -77,8 +42,11 @@ public record PoolSpec(
               .formatted(HumanFormat.flooredBytes(blockBytes)));
     }
     var dataBytes = dataBytes(files);
-    PoolOptionsUpdater.validate(settings.options(""), dataBytes);
-    return new ThinVolumeManager.FormatOptions(blockBytes, dataBytes, metadataBytes, options());
+    return new ThinVolumeManager.FormatOptions(
+        blockBytes,
+        dataBytes,
+        metadataBytes,
+        PoolProperties.initial(properties, dataBytes, blockBytes));
   }
 
   private long dataBytes(PoolFiles files) throws IOException {
@@ -94,10 +62,5 @@ public record PoolSpec(
     var free = NewPoolValidator.existingDirectory(data).toFile().getUsableSpace();
     var sizeBytes = Math.max(MIN_DATA_BYTES, free / 10 * 9);
     return sizeBytes - sizeBytes % blockBytes;
-  }
-
-  private PoolOptions options() throws StorageException {
-    return PoolOptionsUpdater.apply(
-        settings.options(""), PoolOptions.DEFAULT.withZeroNewBlocks(!skipBlockZeroing), blockBytes);
   }
 }

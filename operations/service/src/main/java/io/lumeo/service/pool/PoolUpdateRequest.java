@@ -1,13 +1,14 @@
 package io.lumeo.service.pool;
 
-import io.lumeo.block.StorageException;
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.storage.plan.Change;
-import java.util.ArrayList;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A request to change a pool or volume group: one size, its devices, or any of its
-/// [settings][Change.SetPoolOptions]. Each of these is a separate plan.
+/// A request to change a pool or volume group: one size, its devices, or any of its properties.
 ///
 /// @param dataSizeBytes the new data size; it can only grow
 /// @param metadataSizeBytes the new metadata size; it can only grow
@@ -16,50 +17,28 @@ public record PoolUpdateRequest(
     @Nullable Long dataSizeBytes,
     @Nullable Long metadataSizeBytes,
     List<String> devices,
-    @Nullable Long lowWaterBytes,
-    @Nullable String discards,
-    @Nullable Boolean zeroNewBlocks,
-    @Nullable Boolean readOnly,
-    @Nullable Boolean errorIfNoSpace,
-    @Nullable Long noSpaceTimeoutSeconds,
-    @Nullable Long autoExtendStepBytes,
-    @Nullable Long autoExtendMaximumBytes,
-    @Nullable Long commitPeriodSeconds,
-    @Nullable Boolean reserveSpace) {
-  /// The change of the pool with this uuid.
-  Change toChange(String pool) throws StorageException {
-    var changes = new ArrayList<Change>();
-    if (dataSizeBytes != null) {
-      changes.add(new Change.ExtendPoolData(pool, dataSizeBytes));
+    @JsonFields(PropertyForms.PoolUpdate.class) PropertyValues properties) {
+  public PoolUpdateRequest {
+    if (Stream.of(
+                dataSizeBytes == null,
+                metadataSizeBytes == null,
+                devices.isEmpty(),
+                properties.isEmpty())
+            .filter(none -> !none)
+            .count()
+        != 1) {
+      throw new IllegalArgumentException(
+          "specify exactly one of dataSizeBytes, metadataSizeBytes, devices or properties");
     }
-    if (metadataSizeBytes != null) {
-      changes.add(new Change.ExtendPoolMetadata(pool, metadataSizeBytes));
-    }
-    if (!devices.isEmpty()) {
-      changes.add(new Change.AddDevices(pool, devices));
-    }
-    var options = options(pool);
-    var simplest = options.toPortableChanges();
-    changes.addAll(simplest.size() > 1 ? List.of(options) : simplest); // a request is one plan
-    if (changes.size() != 1) {
-      throw new StorageException.InvalidArgument(
-          "specify exactly one of dataSizeBytes, metadataSizeBytes, devices or settings");
-    }
-    return changes.getFirst();
   }
 
-  Change.SetPoolOptions options(String pool) {
-    return new Change.SetPoolOptions(
-        pool,
-        lowWaterBytes,
-        discards,
-        zeroNewBlocks,
-        readOnly,
-        errorIfNoSpace,
-        noSpaceTimeoutSeconds,
-        autoExtendStepBytes,
-        autoExtendMaximumBytes,
-        commitPeriodSeconds,
-        reserveSpace);
+  /// The change that extends the pool with this UUID, in a request without properties.
+  Change toExtension(String pool) {
+    if (dataSizeBytes != null) {
+      return new Change.ExtendPoolData(pool, dataSizeBytes);
+    }
+    return metadataSizeBytes != null
+        ? new Change.ExtendPoolMetadata(pool, metadataSizeBytes)
+        : new Change.AddDevices(pool, devices);
   }
 }

@@ -41,7 +41,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -111,7 +110,7 @@ public record DiskImageService(LocalServiceContext context) {
             target.pool().supports(StorageCapability.HOST_ENCRYPTION)
                 ? new TreeSet<String>()
                 : encryptionTags(system, copy);
-        var clone = new Change.CreateClone(copy, name, true, tags, null, new TreeMap<>());
+        var clone = new Change.CreateClone(copy, name, true, tags);
         var summary =
             "volume '%s' of %s imported from %s"
                 .formatted(name, HumanFormat.flooredBytes(image.sizeBytes()), file);

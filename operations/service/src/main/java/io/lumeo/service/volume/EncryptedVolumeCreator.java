@@ -15,18 +15,15 @@ import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Creates a volume that its clients encrypt. From its first moment, it starts with a LUKS header,
@@ -37,17 +34,10 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
     var handle = context.open(wanted.pool().system());
     var tags = new TreeSet<>(wanted.tags());
     tags.add(VolumeTags.encrypted(LuksHeader.DEFAULT_BYTES));
+    var settings = VolumeSettings.of(wanted.properties());
     var change =
         new Change.CreateVolume(
-            pool.uuid(),
-            wanted.name(),
-            wanted.sizeBytes(),
-            tags,
-            null,
-            wanted.quotaBytes(),
-            null,
-            wanted.options(),
-            wanted.access());
+            pool.uuid(), wanted.name(), wanted.sizeBytes(), tags, null, null, settings);
     var planned = ChangeRunner.check(context, handle, ChangeSet.of(change));
     var header = header();
     if (context.dryRun()) {
@@ -66,8 +56,9 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
               wanted.name(),
               wanted.sizeBytes());
       try {
-        if (!options(true).isEmpty()) {
-          changes.applyOrThrow(system, new Change.SetVolumeOptions(copy, options(true)));
+        var counts = wanted.properties().replicaCounts();
+        if (!counts.isEmpty()) {
+          changes.applyOrThrow(system, Change.SetProperties.ofVolume(copy, counts));
         }
         try (var start =
             system.data().open(copy, List.of(new VolumeRange(0, header.remaining())), true)) {
@@ -79,16 +70,7 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
         }
         changes.applyOrThrow(system, new Change.SealCopy(copy));
         changes.applyOrThrow(system, new Change.CompleteCopy(copy));
-        var clone =
-            new Change.CreateClone(
-                copy,
-                wanted.name(),
-                true,
-                tags,
-                wanted.quotaBytes(),
-                options(false),
-                null,
-                wanted.access());
+        var clone = new Change.CreateClone(copy, wanted.name(), true, tags, settings, null);
         return ChangeRunner.finish(context, handle, ChangeSet.of(clone).withSummary(summary()));
       } finally {
         staging.delete(system, copy);
@@ -98,7 +80,7 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
   }
 
   private void validate() throws StorageException {
-    VolumeAccessSettings.requireNoneIn(wanted.tags());
+    VolumeTags.checkNoSettings(wanted.tags());
     if (wanted.keyFile() != null && !(context instanceof LocalServiceContext)) {
       throw new StorageException.InvalidArgument(
           "the server must not see the key of '%s'; set 'encrypted' instead of 'keyFile', and give the key at the first mount"
@@ -126,13 +108,6 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
       }
       return header;
     }
-  }
-
-  /// A clone inherits its replica counts, and takes the other options itself.
-  private SortedMap<String, String> options(boolean inherited) {
-    var options = new TreeMap<>(wanted.options());
-    options.keySet().removeIf(name -> name.endsWith(VolumeOption.REPLICAS) != inherited);
-    return options;
   }
 
   private String summary() {

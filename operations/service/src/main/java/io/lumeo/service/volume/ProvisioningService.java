@@ -1,6 +1,5 @@
 package io.lumeo.service.volume;
 
-import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.service.ServiceContext;
@@ -14,16 +13,14 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +37,6 @@ public record ProvisioningService(ServiceContext context) {
   /// @param pool empty for the only thin pool; ignored for a clone, which is in its source's pool
   /// @param sizeBytes the minimum [usable size][#usableBytes]
   /// @param source the volume or snapshot to clone, or null
-  /// @param options values of the options that the pool declares
   /// @param keyFile of a new encrypted volume; null if it gets its key when it is first attached
   public record ProvisioningSpec(
       String pool,
@@ -48,8 +44,7 @@ public record ProvisioningService(ServiceContext context) {
       long sizeBytes,
       @Nullable Volume source,
       Collection<String> tags,
-      IoLimitEdit ioLimits,
-      SortedMap<String, String> options,
+      PropertyValues properties,
       boolean encrypted,
       @Nullable String keyFile) {}
 
@@ -90,11 +85,6 @@ public record ProvisioningService(ServiceContext context) {
         source == null ? pool(wanted.pool()) : names().pool(source.pool(), "pool", _ -> true);
     var pool = target.uuid();
     var tags = new ArrayList<>(wanted.tags());
-    var access =
-        VolumeAccessSettings.limitedTo(
-            wanted
-                .ioLimits()
-                .applyTo(IoLimits.NONE, target.capabilities(), "volumes in " + target.name()));
     if (wanted.encrypted()) {
       requireEncryptable(target, source);
     }
@@ -109,15 +99,12 @@ public record ProvisioningService(ServiceContext context) {
               tags,
               wanted.keyFile(),
               null,
-              null,
-              wanted.options(),
-              access);
+              wanted.properties());
       var _ = wanted.encrypted() ? volumes.createEncrypted(spec) : volumes.create(spec);
     } else {
       tags.addAll(blankTagOf(source));
       volumes.createClone(
-          new CloneSpec(
-              address(source.uuid()), wanted.name(), true, tags, null, wanted.options(), access));
+          new CloneSpec(address(source.uuid()), wanted.name(), true, tags, wanted.properties()));
     }
     var created =
         list().stream()
@@ -205,12 +192,7 @@ public record ProvisioningService(ServiceContext context) {
         remove.stream().filter(tag -> volume.tags().contains(tag) && !add.contains(tag)).toList();
     if (!missing.isEmpty() || !present.isEmpty()) {
       new VolumeService(context)
-          .set(
-              lookup(volume),
-              new TagEdit(null, missing, present),
-              null,
-              IoLimitEdit.NONE,
-              new TreeMap<>());
+          .set(lookup(volume), PropertyValues.NONE, new TagEdit(null, missing, present));
     }
   }
 

@@ -12,8 +12,6 @@ import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.IoLimitTags;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -21,10 +19,10 @@ import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Objects;
-import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +55,7 @@ public record VolumeService(ServiceContext context) {
   }
 
   private ChangeSetResult createInDriver(VolumeSpec wanted) throws IOException {
-    VolumeAccessSettings.requireNoneIn(wanted.tags());
+    VolumeTags.checkNoSettings(wanted.tags());
     if (wanted.externalOrigin() != null) {
       context.requireHostAccess("set externalOrigin");
     }
@@ -73,10 +71,8 @@ public record VolumeService(ServiceContext context) {
                   wanted.sizeBytes(),
                   new TreeSet<>(wanted.tags()),
                   wanted.keyFile(),
-                  wanted.quotaBytes(),
                   wanted.externalOrigin(),
-                  wanted.options(),
-                  wanted.access());
+                  VolumeSettings.of(wanted.properties()));
           return ChangeSet.of(change)
               .withSummary(
                   "volume '%s' of %s created"
@@ -86,7 +82,7 @@ public record VolumeService(ServiceContext context) {
 
   /// Creates a writable clone.
   public ChangeSetResult createClone(CloneSpec wanted) throws IOException {
-    VolumeAccessSettings.requireNoneIn(wanted.tags());
+    VolumeTags.checkNoSettings(wanted.tags());
     return change(
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
@@ -101,10 +97,8 @@ public record VolumeService(ServiceContext context) {
                   wanted.name(),
                   wanted.active(),
                   new TreeSet<>(wanted.tags()),
-                  wanted.quotaBytes(),
-                  wanted.options(),
-                  null,
-                  wanted.access());
+                  VolumeSettings.of(wanted.properties()),
+                  null);
           return ChangeSet.of(change)
               .withSummary("'%s' is a clone of '%s'".formatted(wanted.name(), source.name()));
         });
@@ -140,18 +134,22 @@ public record VolumeService(ServiceContext context) {
         : references.getLast().update(context, result);
   }
 
-  /// Changes the tags, the quota, the I/O limits or the driver's options. At least one must be
-  /// given.
+  /// Changes properties, tags or both. Nothing changes unless all are valid.
   ///
-  /// @param quotaBytes 0 for no limit
-  public ChangeSetResult set(
-      VolumeLookup ref,
-      @Nullable TagEdit tags,
-      @Nullable Long quotaBytes,
-      IoLimitEdit ioLimits,
-      SortedMap<String, String> options)
+  /// @param tags null to keep them, if there are properties
+  public ChangeSetResult set(VolumeLookup ref, PropertyValues properties, @Nullable TagEdit tags)
       throws IOException {
-    return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes, ioLimits, options));
+    var handle = context.open(ref.system());
+    return ChangeRunner.run(
+        context,
+        handle,
+        names -> {
+          var changes = settingChanges(ref.resolve(names), properties, tags);
+          if (changes.changes().size() > 1) {
+            var _ = handle.host().system().plan(changes.changes().getLast());
+          }
+          return changes;
+        });
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
@@ -210,47 +208,27 @@ public record VolumeService(ServiceContext context) {
         (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopyValidator.check(volume).uuid())));
   }
 
-  private static ChangeSet propertyChanges(
-      Volume volume,
-      @Nullable TagEdit tags,
-      @Nullable Long quotaBytes,
-      IoLimitEdit ioLimits,
-      SortedMap<String, String> options)
-      throws StorageException {
+  private static ChangeSet settingChanges(
+      Volume volume, PropertyValues properties, @Nullable TagEdit tags) {
     var changes = new ArrayList<Change>();
-    if (!options.isEmpty()) {
-      changes.add(new Change.SetVolumeOptions(volume.uuid(), options));
+    var results = new ArrayList<String>();
+    if (!properties.isEmpty()) {
+      changes.add(Change.SetProperties.ofVolume(volume.uuid(), properties));
+      results.add(properties.toString());
     }
-    long limit = Objects.requireNonNullElse(volume.attributes().quotaBytes(), 0L);
-    if (quotaBytes != null) {
-      limit = quotaBytes;
-      changes.add(new Change.SetQuota(volume.uuid(), limit));
-    }
-    var after = new TreeSet<>(volume.tags());
     if (tags != null) {
       var tagging = tags.applyTo(volume);
-      changes.add(tagging);
+      var after = new TreeSet<>(volume.tags());
       after.removeAll(tagging.remove());
       after.addAll(tagging.add());
+      changes.add(tagging);
+      results.add(VolumeTags.describe(after));
     }
-    if (!ioLimits.isEmpty()) {
-      var limits = ioLimits.applyTo(volume.ioLimits(), volume.capabilities(), describe(volume));
-      changes.add(new Change.SetIoLimits(volume.uuid(), limits));
-      return ChangeSet.of(changes)
-          .withSummary(
-              describe(volume)
-                  + (limits.isLimited()
-                      ? " is limited to " + IoLimitTags.describe(limits)
-                      : " has no I/O limits"));
-    }
-    if (!options.isEmpty()) {
-      return ChangeSet.of(changes);
-    }
-    var quota = limit == 0 ? "no quota" : "a quota of " + HumanFormat.flooredBytes(limit);
-    return ChangeSet.of(changes)
-        .withSummary(
-            "volume '%s' has %s and %s"
-                .formatted(volume.name(), VolumeTags.describe(after), quota));
+    // The plan of new replica counts has effects and warnings that a summary would hide.
+    return properties.replicaCounts().isEmpty()
+        ? ChangeSet.of(changes)
+            .withSummary("%s has %s".formatted(describe(volume), String.join(" and ", results)))
+        : ChangeSet.of(changes);
   }
 
   private static ChangeSet resizeChanges(VolumeLookup ref, Volume volume, ResizeSpec wanted)

@@ -1,9 +1,8 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeAccessSettings;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.Collection;
-import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /// A request for an empty volume.
@@ -11,28 +10,11 @@ import org.jspecify.annotations.Nullable;
 /// @param pool its path may be empty if the system has only one pool
 /// @param keyFile the file on the host with the encryption key; null for no encryption
 /// @param externalOrigin a file or device that is read where the volume is unwritten, or null
-/// @param options values of the options that the pool declares
-/// @param access null for no grants or I/O limits
 public record VolumeSpec(
     StorageAddress pool,
     String name,
     long sizeBytes,
     Collection<String> tags,
     @Nullable String keyFile,
-    @Nullable Long quotaBytes,
     @Nullable String externalOrigin,
-    SortedMap<String, String> options,
-    @Nullable VolumeAccessSettings access) {
-  /// A request without grants or I/O limits.
-  public VolumeSpec(
-      StorageAddress pool,
-      String name,
-      long sizeBytes,
-      Collection<String> tags,
-      @Nullable String keyFile,
-      @Nullable Long quotaBytes,
-      @Nullable String externalOrigin,
-      SortedMap<String, String> options) {
-    this(pool, name, sizeBytes, tags, keyFile, quotaBytes, externalOrigin, options, null);
-  }
-}
+    PropertyValues properties) {}

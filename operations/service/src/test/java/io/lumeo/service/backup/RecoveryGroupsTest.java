@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.copies.backup.BackupVersion;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.SeededTest;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -66,7 +67,7 @@ class RecoveryGroupsTest {
       properties.put(
           name,
           new RecoveryManifest.VolumeProperties(
-              name, name, new TreeSet<>(), null, Map.of(), List.of(), null));
+              name, name, new TreeSet<>(), PropertyValues.NONE, List.of(), null));
     }
     var manifest =
         Optional.of(

@@ -11,6 +11,8 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SampleDataPool;
 import java.time.Instant;
@@ -40,7 +42,7 @@ class InventoryPageTest {
         .to(
             new Volume.Attributes(
                 "nbd://host/" + number,
-                1L,
+                PropertyValues.of(PropertyTable.QUOTA, 1L),
                 "/base",
                 2L,
                 "data",

@@ -8,8 +8,8 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class VolumeServiceTest extends ServiceFixture {
@@ -50,12 +50,7 @@ class VolumeServiceTest extends ServiceFixture {
     var ref = VolumeLookup.snapshot(at("db@monday"));
     for (var tag : List.of("old", "new")) {
       new VolumeService(context)
-          .set(
-              ref,
-              new TagEdit(List.of(tag), List.of(), List.of()),
-              null,
-              IoLimitEdit.NONE,
-              new TreeMap<>());
+          .set(ref, PropertyValues.NONE, new TagEdit(List.of(tag), List.of(), List.of()));
     }
     assertThat(ref.resolve(names("a")).tags())
         .contains("new", VolumeTags.hold("anna"))

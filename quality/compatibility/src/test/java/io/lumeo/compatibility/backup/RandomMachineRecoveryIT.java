@@ -13,6 +13,8 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.volume.PoolFiles;
@@ -51,9 +53,8 @@ class RandomMachineRecoveryIT {
           """
           Volume.uuid Volume.name Volume.kind Volume.sizeBytes Volume.path Volume.data Volume.tags Volume.active Volume.open
           Volume.readOnly Volume.fileSystem Volume.health Volume.capabilities Volume.layout
-          Attributes.address Attributes.quotaBytes Attributes.exclusiveBytes Attributes.dataPool Attributes.sequence Attributes.alias
+          Attributes.address Attributes.properties Attributes.exclusiveBytes Attributes.dataPool Attributes.sequence Attributes.alias
           Pool.name Pool.traits Pool.parent Pool.unitBytes Pool.tags Pool.health Pool.capabilities Pool.layout Pool.usable
-          Options.discards Options.errorIfNoSpace Options.noSpaceTimeoutSeconds Options.commitPeriodSeconds
           Inventory.system Inventory.isStale
           Configuration.hosts Configuration.repositories Configuration.policies Configuration.trash Configuration.scrub
           Configuration.growth Configuration.overProvisioning Configuration.trim Configuration.monitors Configuration.alerts
@@ -69,9 +70,7 @@ class RandomMachineRecoveryIT {
           "attachments and blocked guests", "Attributes.holders",
           "origins and creation times", "Volume.origin Volume.createdAt",
           "the pool's UUID, size", "Volume.pool Pool.uuid Pool.data Pool.metadata Pool.sequence",
-          "low-water mark, auto-extend",
-              "Options.reserveSpace Options.lowWaterBytes Pool.autoExtend Options.autoExtendStepBytes Options.autoExtendMaximumBytes",
-          "zeroing and read-only", "Options.zeroNewBlocks Options.readOnly",
+          "auto-extend, low-water", "Pool.autoExtend",
           "the state database", "Configuration.state Configuration.database Configuration.audit",
           "",
               "Pool.dataFile Pool.metadataFile Pool.ioErrors Attributes.damage Attributes.externalOrigin Inventory.takenAt Inventory.devices Inventory.warnings");
@@ -314,7 +313,10 @@ class RandomMachineRecoveryIT {
       var before = component.getAccessor().invoke(lost);
       var after = component.getAccessor().invoke(recovered);
       switch (field) {
-        case "Volume.attributes", "Pool.options" -> compare(before, after);
+        case "Volume.attributes" -> compare(before, after);
+        case "Pool.properties" ->
+            assertThat(((PropertyValues) after).keptBy(Property.Operation.BACKUP))
+                .isEqualTo(((PropertyValues) before).keptBy(Property.Operation.BACKUP));
         case "Inventory.volumes", "Inventory.pools" -> {
           assertThat((List<?>) after).hasSameSizeAs((List<?>) before);
           for (int i = 0; i < ((List<?>) before).size(); i++) {

@@ -17,6 +17,9 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.storage.property.VolumeSettings;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -28,7 +31,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -83,7 +85,13 @@ class OperationsOnClusterIT extends OperationsSuite {
       throws StorageException {
     var create =
         new Change.CreateVolume(
-            pool, name, bytes, new TreeSet<>(), null, null, null, new TreeMap<>(options));
+            pool,
+            name,
+            bytes,
+            new TreeSet<>(),
+            null,
+            null,
+            VolumeSettings.of(PropertyValues.parse(Property.Scope.VOLUME, options)));
     system.apply(system.plan(create), ProgressMonitor.none());
   }
 

@@ -223,7 +223,7 @@ class CsiDriverIT {
             .putParameters("max-iops", "500")
             .putParameters("max-bandwidth", "50Mi"));
     assertThat(server.run("volume", "show", "limited").stdout())
-        .contains("limited to 500 IOPS and 50 MiB/s");
+        .contains("max-bandwidth=50M max-iops=500");
     assertFails(
         Code.INVALID_ARGUMENT,
         () -> csi.create(request("bad", 16).putParameters("max-iops", "many")));

@@ -102,7 +102,7 @@ class DockerPluginIT {
     shell("db", "echo tuesday >/data/day");
 
     create("test", "size=1G", "from=db@monday", "max-bandwidth=1G").expectSuccess();
-    assertThat(server.run("volume", "show", "test").stdout()).contains("limited to 1 GiB/s");
+    assertThat(server.run("volume", "show", "test").stdout()).contains("max-bandwidth=1G");
 
     assertThat(
             shell("test", "cat /data/day; dd if=/dev/zero of=/data/large bs=1M seek=900 count=1"))

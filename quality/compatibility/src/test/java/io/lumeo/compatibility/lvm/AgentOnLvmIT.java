@@ -434,7 +434,8 @@ class AgentOnLvmIT {
     assertThat(awaitDone("grow.delegate", guest.uuid("left")))
         .as("the agent tells LVM itself")
         .anyMatch(why -> why.contains("extends it by 20 % when it is 70 % full"));
-    shell.run("lumeo pool set vg/own --auto-extend-at 70 --auto-extend-step 20%", "autoextend");
+    // With the configuration, the command would edit the rule of this pool instead.
+    shell.run("lumeo pool set vg/own auto-extend=at:70%,step:20% --config none", "autoextend");
     run(
         """
         dd if=/dev/urandom of=/dev/vg/inown bs=1M count=36 conv=fsync

@@ -13,6 +13,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.storage.property.VolumeSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -92,7 +93,9 @@ class KilledPlansIT {
   void killDuringEncryptionOrEncryptedExtensionLosesNoData() throws Exception {
     guest.rig.loadEncryption();
     guest.shell("mkdir -m 700 /run/cryptsetup-keys.d; head -c 64 /dev/urandom >%s", KEY);
-    var create = new Change.CreateVolume(guest.group(), "secret", 56 * MIB, none(), KEY);
+    var create =
+        new Change.CreateVolume(
+            guest.group(), "secret", 56 * MIB, none(), KEY, null, VolumeSettings.NONE);
     assertThat(finish(killed(create, Moment.BEFORE, "cryptsetup luksFormat")))
         .isEqualTo(Result.DONE);
     guest.shell("mkfs.ext4 -q %1$s; mkdir /mnt/secret; mount %1$s /mnt/secret", UNLOCKED);

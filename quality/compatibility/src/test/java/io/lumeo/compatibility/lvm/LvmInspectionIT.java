@@ -11,6 +11,7 @@ import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
+import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +54,13 @@ class LvmInspectionIT {
       guest.shell("head -c 64 /dev/urandom >/run/key");
       guest.apply(
           new Change.CreateVolume(
-              guest.uuid("pool"), "secret", 320 * LvmGuest.MIB, none(), "/run/key"));
+              guest.uuid("pool"),
+              "secret",
+              320 * LvmGuest.MIB,
+              none(),
+              "/run/key",
+              null,
+              VolumeSettings.NONE));
       guest.shell(
           """
           mkfs.xfs -q /dev/mapper/vg-secret-crypt

@@ -8,6 +8,8 @@ import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
@@ -31,8 +33,10 @@ class LvmMonitoredPoolIT {
           """);
       guest.mountNew("ext4", "data");
       guest.apply(
-          new Change.SetAutoExtend(
-              guest.uuid("pool"), new AutoExtendRule(70, 20, true, 400 * MIB)));
+          Change.SetProperties.of(
+              guest.uuid("pool"),
+              PropertyTable.AUTO_EXTEND,
+              AutoExtend.of(new AutoExtendRule(70, 20, true, 400 * MIB))));
       var rule = guest.system.inventory().pool(guest.uuid("pool")).orElseThrow().autoExtend();
       assertThat(rule).isNotNull();
       assertThat(rule.thresholdPercent()).isEqualTo(70);

@@ -12,6 +12,10 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.VolumeSettings;
 import io.lumeo.testing.rig.LvmTools;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,11 +59,7 @@ class LvmOfDebian13IT {
           List.of(
               Change.CreateSnapshots.class,
               Change.ShrinkVolume.class,
-              Change.SetQuota.class,
               Change.SetGrants.class,
-              Change.SetIoLimits.class,
-              Change.SetVolumeOptions.class,
-              Change.SetPoolOptions.class,
               Change.ClearErrors.class,
               Change.UpdateHolders.class,
               Change.ResolveDamage.class,
@@ -117,10 +117,16 @@ class LvmOfDebian13IT {
     assertThat(guest.mib("pool")).isEqualTo(404);
     make(new Change.ExtendPoolMetadata(guest.uuid("pool"), 8 * MIB));
     assertThat(guest.mib("lvol0_pmspare")).isEqualTo(8);
-    make(new Change.SetDiscards(guest.uuid("pool"), "nopassdown"));
-    make(new Change.SetErrorIfNoSpace(guest.uuid("pool"), true));
+    make(
+        Change.SetProperties.of(
+            guest.uuid("pool"), PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN));
+    make(Change.SetProperties.of(guest.uuid("pool"), PropertyTable.ERROR_IF_NO_SPACE, true));
     assertThat(guest.output("lvs --noheadings -o discards vg/pool")).isEqualTo("nopassdown");
-    make(new Change.SetAutoExtend(guest.uuid("pool"), new AutoExtendRule(80, 20, true, 600 * MIB)));
+    make(
+        Change.SetProperties.of(
+            guest.uuid("pool"),
+            PropertyTable.AUTO_EXTEND,
+            AutoExtend.of(new AutoExtendRule(80, 20, true, 600 * MIB))));
     assertThat(guest.output("lvs --noheadings -o lv_profile,seg_monitor vg/pool").strip())
         .matches("lumeo-80-20 +monitored");
   }
@@ -179,7 +185,8 @@ class LvmOfDebian13IT {
     guest.rig.loadEncryption();
     guest.shell("echo key >/run/key");
     var create =
-        new Change.CreateVolume(guest.uuid("pool"), "secret", 40 * MIB, none(), "/run/key");
+        new Change.CreateVolume(
+            guest.uuid("pool"), "secret", 40 * MIB, none(), "/run/key", null, VolumeSettings.NONE);
     make(create);
     make(new Change.Lock(guest.uuid("secret")));
     make(new Change.Unlock(guest.uuid("secret"), null));

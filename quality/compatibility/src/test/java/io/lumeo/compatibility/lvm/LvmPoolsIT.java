@@ -10,6 +10,8 @@ import io.lumeo.block.StorageException.Refused;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,9 +93,12 @@ class LvmPoolsIT {
         assertThat(trimmed.effects()).anyMatch(line -> line.contains("trimmed"));
         assertThat(used(guest)).as(name).isLessThan(before - 9);
       }
-      guest.apply(new Change.SetDiscards(guest.uuid("pool"), "nopassdown"));
+      guest.apply(
+          Change.SetProperties.of(
+              guest.uuid("pool"), PropertyTable.DISCARD, DiscardPolicy.NOPASSDOWN));
       guest.expectWritten("data", "files");
-      var ignore = new Change.SetDiscards(guest.uuid("pool"), "ignore");
+      var ignore =
+          Change.SetProperties.of(guest.uuid("pool"), PropertyTable.DISCARD, DiscardPolicy.IGNORE);
       assertThatThrownBy(() -> guest.apply(ignore)).isInstanceOf(Refused.class);
       guest.shell("umount /mnt/data /mnt/files; vgchange -q -an vg");
       assertThat(guest.apply(ignore).result()).isEqualTo(Result.DONE);
@@ -140,8 +145,8 @@ class LvmPoolsIT {
             "extend-pool-data",
             "extend-pool-metadata",
             "extend-pool-data",
-            "set-discards",
-            "set-discards");
+            "set-properties",
+            "set-properties");
     var lvm = ExternalTool.named("lvm");
     for (var name : guest.backups()) {
       var file = directory.resolve("vgcfg").resolve(name);

@@ -15,6 +15,8 @@ import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -225,8 +227,10 @@ class LvmSnapshotsIT {
       guest.mountNew("ext4", "data");
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=75 conv=fsync; sync");
       guest.apply(
-          new Change.SetAutoExtend(
-              guest.uuid("pool"), null)); // at any usage level, regardless of the host's settings
+          Change.SetProperties.of(
+              guest.uuid("pool"),
+              PropertyTable.AUTO_EXTEND,
+              new AutoExtend.Off())); // at any usage level, regardless of the host's settings
       guest.apply(snapshot(guest, "data", "allowed", null));
       guest.shell("lvcreate -q -s -n allowed-too vg/data");
       guest.shell(

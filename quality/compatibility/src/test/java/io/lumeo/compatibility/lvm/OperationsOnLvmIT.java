@@ -10,6 +10,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.PropertyTable;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -49,7 +50,9 @@ class OperationsOnLvmIT extends OperationsSuite {
     guest.apply(new Change.AddDevices(guest.group(), List.of(device)));
     assertThat(guest.output("pvs --noheadings -o vg_name %s", device)).isEqualTo("vg");
     for (var mode : List.of("nopassdown", "passdown")) {
-      guest.apply(new Change.SetDiscards(guest.uuid("pool"), mode));
+      guest.apply(
+          Change.SetProperties.of(
+              guest.uuid("pool"), PropertyTable.DISCARD, PropertyTable.DISCARD.type().parse(mode)));
       assertThat(guest.output("lvs --noheadings -o discards vg/pool")).isEqualTo(mode);
     }
   }

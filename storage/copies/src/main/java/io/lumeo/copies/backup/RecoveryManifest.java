@@ -3,6 +3,7 @@ package io.lumeo.copies.backup;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
@@ -10,16 +11,18 @@ import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
-import io.lumeo.storage.Pool;
-import io.lumeo.storage.naming.VolumeAccessSettings;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The content of `recovery.json` in each backup: what a new machine needs besides the data. It has
@@ -44,46 +47,44 @@ public record RecoveryManifest(
   ///
   /// @param history see [VolumeBackup#history]
   /// @param tags those that users and plug-ins have set, including local grants
-  /// @param options the values of its pool's volume options, such as `replicas`
+  /// @param stored see [#values]
   /// @param ancestors the UUIDs of what it was cloned from, the closest first; null in the backups
   ///   of 0.2.0
   public record VolumeProperties(
       String history,
       String name,
       SortedSet<String> tags,
-      @Nullable Long quotaBytes,
-      Map<String, String> options,
+      @JsonFields(PropertyForms.Initial.class) PropertyValues stored,
       List<PersistentMount> mounts,
       @OmitIfNull @Nullable List<String> ancestors) {
-    /// The tags to restore, without grants and limits.
+    /// The tags to restore, without grants.
     public List<String> plainTags() {
       return tags.stream()
-          .filter(tag -> VolumeTags.isRestorable(tag) && !VolumeAccessSettings.isStoredIn(tag))
+          .filter(tag -> VolumeTags.isRestorable(tag) && VolumeGrant.in(List.of(tag)).isEmpty())
           .toList();
     }
 
-    /// The grants and limits to restore.
-    public VolumeAccessSettings access() {
-      return VolumeAccessSettings.decode(tags.stream().filter(VolumeTags::isRestorable).toList());
+    /// The grants to restore.
+    public List<VolumeGrant> grants() {
+      return VolumeGrant.in(tags.stream().filter(VolumeTags::isRestorable).toList());
+    }
+
+    /// The values that differ from their defaults. Backups up to 0.3.0 have I/O limits among their
+    /// tags.
+    public PropertyValues values() {
+      return PropertyTags.decode(tags).with(stored).withoutDefaults();
     }
 
     /// Returns a copy without grants. Anyone who knows the repository's password can put one into a
     /// backup.
     public VolumeProperties withoutGrants() {
       return new VolumeProperties(
-          history,
-          name,
-          VolumeAccessSettings.encode(
-              plainTags(), VolumeAccessSettings.limitedTo(access().ioLimits())),
-          quotaBytes,
-          options,
-          mounts,
-          ancestors);
+          history, name, new TreeSet<>(plainTags()), values(), mounts, ancestors);
     }
 
     /// Returns a copy with other mounts.
     public VolumeProperties withMounts(List<PersistentMount> mounts) {
-      return new VolumeProperties(history, name, tags, quotaBytes, options, mounts, ancestors);
+      return new VolumeProperties(history, name, tags, stored, mounts, ancestors);
     }
   }
 
@@ -98,7 +99,8 @@ public record RecoveryManifest(
       long usedBytes, @Nullable PoolProperties pool, boolean isCopy, List<String> omitted) {}
 
   /// The settings of a Lumeo pool.
-  public record PoolProperties(long blockBytes, Pool.Options options) {}
+  public record PoolProperties(
+      long blockBytes, @JsonFields(PropertyForms.OfPool.class) PropertyValues values) {}
 
   /// A line of fstab.
   public record PersistentMount(String mountPoint, List<String> options) {}

@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.copies.restic.BlobReader;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -94,8 +95,7 @@ class BackupCatalogTest {
             it.home,
             "home",
             new TreeSet<>(List.of("web")),
-            1L,
-            Map.of(),
+            PropertyValues.of(PropertyTable.QUOTA, 1L),
             List.of(new RecoveryManifest.PersistentMount("/home", List.of("ro"))),
             null);
     var manifest =

@@ -4,12 +4,13 @@ import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.PropertyTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -37,12 +38,19 @@ public record ChangeRemedyConverter(Inventory inventory, String system) {
               ? new Change.GrowFileSystem(uuid)
               : new Change.ExtendVolume(
                   uuid, number(remedy, "bytes"), Change.FileSystemResize.GROW);
-      case SET_DISCARDS -> new Change.SetDiscards(uuid, remedy.argument("mode"));
-      case SET_AUTO_EXTEND ->
-          new Change.SetAutoExtend(
+      case SET_DISCARDS ->
+          Change.SetProperties.of(
               uuid,
-              new Pool.AutoExtendRule(
-                  (int) number(remedy, "threshold"), (int) number(remedy, "step"), true, null));
+              PropertyTable.DISCARD,
+              PropertyTable.DISCARD.type().parse(remedy.argument("mode")));
+      case SET_AUTO_EXTEND ->
+          Change.SetProperties.of(
+              uuid,
+              PropertyTable.AUTO_EXTEND,
+              new AutoExtend.ByPercent(
+                  (int) number(remedy, "threshold"),
+                  (int) number(remedy, "step"),
+                  AutoExtend.UNLIMITED));
       case TRASH_VOLUME, TRASH_SNAPSHOT ->
           new Change.Trash(uuid, Duration.ofSeconds(number(remedy, "seconds")));
       case TRIM_VOLUME -> new Change.Trim(uuid);
@@ -75,12 +83,15 @@ public record ChangeRemedyConverter(Inventory inventory, String system) {
           when with == Change.FileSystemResize.GROW ->
           withSize(remedyFor(RemedyAction.RESIZE_VOLUME, volume), bytes);
       case Change.GrowFileSystem(var volume) -> remedyFor(RemedyAction.RESIZE_VOLUME, volume);
-      case Change.SetDiscards(var pool, var mode) ->
-          remedyFor(RemedyAction.SET_DISCARDS, pool).withArgument("mode", mode);
-      case Change.SetAutoExtend(var pool, var rule) when rule != null ->
+      case Change.SetProperties(_, var pool, var values)
+          when values.properties().equals(List.of(PropertyTable.DISCARD)) ->
+          remedyFor(RemedyAction.SET_DISCARDS, pool)
+              .withArgument("mode", values.format(PropertyTable.DISCARD));
+      case Change.SetProperties(_, var pool, var values)
+          when values.get(PropertyTable.AUTO_EXTEND) instanceof AutoExtend.ByPercent growth ->
           remedyFor(RemedyAction.SET_AUTO_EXTEND, pool)
-              .withArgument("threshold", rule.thresholdPercent())
-              .withArgument("step", rule.stepPercent());
+              .withArgument("threshold", growth.thresholdPercent())
+              .withArgument("step", growth.stepPercent());
       case Change.Trash(var volume, var time) ->
           remedyFor(
                   isSnapshot(volume) ? RemedyAction.TRASH_SNAPSHOT : RemedyAction.TRASH_VOLUME,

@@ -7,6 +7,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
+import io.lumeo.storage.property.PropertyTags;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -300,7 +301,6 @@ public final class VolumeTags {
   /// certificate.
   public static boolean isRestorable(String tag) {
     return !isInternal(tag)
-        || IoLimitTags.isLimit(tag)
         || Stream.of("lumeo.csi.", "lumeo.docker.").anyMatch(tag::startsWith)
         || VolumeGrant.parse(tag).filter(it -> it.key() == null).isPresent();
   }
@@ -467,6 +467,17 @@ public final class VolumeTags {
     }
   }
 
+  /// Checks tags that a user has given.
+  ///
+  /// @throws Refused if one would store a grant or a property
+  public static void checkNoSettings(Collection<String> tags) throws Refused {
+    if (tags.stream()
+        .anyMatch(tag -> PropertyTags.isProperty(tag) || VolumeGrant.parse(tag).isPresent())) {
+      throw new Refused(
+          "grants and properties are not tags; grant, revoke or set them with their own commands");
+    }
+  }
+
   /// As [#checkNotReserved] for a new volume, which may have [#MANAGED].
   ///
   /// @throws Refused if another reserved tag is present
@@ -515,11 +526,6 @@ public final class VolumeTags {
     }
     valueOf(POLICY, tags).ifPresent(policy -> shown.add("policy " + policy));
     shown.addAll(holds);
-    var limits = IoLimitTags.parse(tags);
-    if (limits.isLimited()) {
-      shown.add("limited to " + IoLimitTags.describe(limits));
-    }
-
     if (isEncrypted(tags)) {
       shown.add("encrypted");
     }

@@ -1,28 +1,32 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.FormerSubtypes;
+import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.VolumeRange;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.FormerPropertyChange;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.storage.property.VolumeSettings;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /// A requested change to storage. Volumes and pools are named by uuid. All sizes are bytes. A
 /// system that needs whole units rounds them up, and its plan says so.
+@FormerSubtypes(FormerPropertyChange.class)
 public sealed interface Change {
   /// The kind of change: `extend-volume`.
   default String kind() {
@@ -37,13 +41,9 @@ public sealed interface Change {
     return descriptor().subject();
   }
 
-  /// Whether it creates a volume with a quota.
-  default boolean setsQuota() {
-    var bytes =
-        this instanceof CreateVolume c
-            ? c.quotaBytes()
-            : this instanceof CreateClone c ? c.quotaBytes() : null;
-    return bytes != null && bytes != 0;
+  /// The properties that the change sets, on an existing object or on the volume that it creates.
+  default PropertyValues properties() {
+    return PropertyValues.NONE;
   }
 
   /// The UUIDs of the volumes whose holders the change would break. Pools and masters also refuse
@@ -123,60 +123,20 @@ public sealed interface Change {
   /// Creates a writable volume that initially shares all blocks with a snapshot or volume. It is
   /// not activated at boot, because its file system has the same UUID as the source's.
   ///
-  /// @param quotaBytes the maximum pool space that it may use; null to inherit the source's quota
-  /// @param options as in [CreateVolume]; omitted ones are inherited from the source
+  /// @param settings they replace the properties that a clone keeps of its source
   /// @param uuid the UUID of the lost volume that it replaces, or null for a new one; needs
-  ///   [StorageCapability#RESTORE_UUID]
-  /// @param access null for no grants or I/O limits
+  ///   [io.lumeo.storage.StorageCapability#RESTORE_UUID]
   record CreateClone(
       String source,
       String name,
       boolean active,
       SortedSet<String> tags,
-      @Nullable Long quotaBytes,
-      SortedMap<String, String> options,
-      @OmitIfNull @Nullable String uuid,
-      @OmitIfNull @Nullable VolumeAccessSettings access)
+      @JsonFields(PropertyForms.Created.class) VolumeSettings settings,
+      @OmitIfNull @Nullable String uuid)
       implements Change {
-    /// A clone with a new UUID.
-    public CreateClone(
-        String source,
-        String name,
-        boolean active,
-        SortedSet<String> tags,
-        @Nullable Long quotaBytes,
-        SortedMap<String, String> options) {
-      this(source, name, active, tags, quotaBytes, options, null, null);
-    }
-
-    /// A clone with the options of its source.
-    public CreateClone(
-        String source,
-        String name,
-        boolean active,
-        SortedSet<String> tags,
-        @Nullable Long quotaBytes) {
-      this(source, name, active, tags, quotaBytes, Collections.emptySortedMap());
-    }
-
-    /// A clone with the quota of its source.
+    /// A clone with a new UUID and no settings of its own.
     public CreateClone(String source, String name, boolean active, SortedSet<String> tags) {
-      this(source, name, active, tags, null);
-    }
-
-    /// Returns a copy with other tags.
-    public CreateClone withTags(SortedSet<String> tags) {
-      return new CreateClone(source, name, active, tags, quotaBytes, options, uuid, access);
-    }
-
-    /// Returns a copy with other grants and I/O limits.
-    public CreateClone withAccess(@Nullable VolumeAccessSettings access) {
-      return new CreateClone(source, name, active, tags, quotaBytes, options, uuid, access);
-    }
-
-    /// Returns a copy with another quota.
-    public CreateClone withQuotaBytes(@Nullable Long quotaBytes) {
-      return new CreateClone(source, name, active, tags, quotaBytes, options, uuid, access);
+      this(source, name, active, tags, VolumeSettings.NONE, null);
     }
 
     @Override
@@ -184,79 +144,51 @@ public sealed interface Change {
       return ChangeDescriptor.ofVolumeOrSnapshot("clone", source)
           .requiring(StorageCapability.CLONE);
     }
+
+    @Override
+    public PropertyValues properties() {
+      return settings.properties();
+    }
+
+    /// Returns a copy with other tags.
+    public CreateClone withTags(SortedSet<String> tags) {
+      return new CreateClone(source, name, active, tags, settings, uuid);
+    }
+
+    /// Returns a copy with other settings.
+    public CreateClone withSettings(VolumeSettings settings) {
+      return new CreateClone(source, name, active, tags, settings, uuid);
+    }
   }
 
   /// Creates an empty volume.
   ///
   /// @param pool a thin pool's UUID for a thin volume, a volume group's for a thick one
   /// @param keyFile the host path of its encryption key; null for no encryption
-  /// @param quotaBytes the maximum pool space that it may use; null or 0 for no limit
   /// @param externalOrigin the absolute path of a file or device that backs its unwritten ranges,
   ///   or null
-  /// @param options values of the pool's [io.lumeo.storage.PoolTraits#volumeOptions], by name
-  /// @param access null for no grants or I/O limits
   record CreateVolume(
       String pool,
       String name,
       long sizeBytes,
       SortedSet<String> tags,
       @Nullable String keyFile,
-      @Nullable Long quotaBytes,
       @Nullable String externalOrigin,
-      SortedMap<String, String> options,
-      @OmitIfNull @Nullable VolumeAccessSettings access)
+      @JsonFields(PropertyForms.Created.class) VolumeSettings settings)
       implements Change {
-    /// A volume without grants or I/O limits.
-    public CreateVolume(
-        String pool,
-        String name,
-        long sizeBytes,
-        SortedSet<String> tags,
-        @Nullable String keyFile,
-        @Nullable Long quotaBytes,
-        @Nullable String externalOrigin,
-        SortedMap<String, String> options) {
-      this(pool, name, sizeBytes, tags, keyFile, quotaBytes, externalOrigin, options, null);
-    }
-
-    /// A volume without options.
-    public CreateVolume(
-        String pool,
-        String name,
-        long sizeBytes,
-        SortedSet<String> tags,
-        @Nullable String keyFile,
-        @Nullable Long quotaBytes,
-        @Nullable String externalOrigin) {
-      this(
-          pool,
-          name,
-          sizeBytes,
-          tags,
-          keyFile,
-          quotaBytes,
-          externalOrigin,
-          Collections.emptySortedMap());
-    }
-
-    /// A volume without a quota or an external origin.
-    public CreateVolume(
-        String pool,
-        String name,
-        long sizeBytes,
-        SortedSet<String> tags,
-        @Nullable String keyFile) {
-      this(pool, name, sizeBytes, tags, keyFile, null, null);
-    }
-
-    /// An unencrypted volume.
+    /// An unencrypted volume with the default settings.
     public CreateVolume(String pool, String name, long sizeBytes, SortedSet<String> tags) {
-      this(pool, name, sizeBytes, tags, null);
+      this(pool, name, sizeBytes, tags, null, null, VolumeSettings.NONE);
     }
 
     @Override
     public ChangeDescriptor descriptor() {
       return ChangeDescriptor.of("volume.create", pool);
+    }
+
+    @Override
+    public PropertyValues properties() {
+      return settings.properties();
     }
   }
 
@@ -354,13 +286,37 @@ public sealed interface Change {
     }
   }
 
-  /// Limits the pool space that a volume may use.
+  /// Sets properties of a volume or pool. None is set unless all are valid.
   ///
-  /// @param quotaBytes 0 for no limit
-  record SetQuota(String volume, long quotaBytes) implements Change {
+  /// @param target the UUID of the volume or pool
+  record SetProperties(
+      Property.Scope scope,
+      String target,
+      @JsonFields(PropertyForms.Plain.class) PropertyValues properties)
+      implements Change {
+    /// Sets one property.
+    public static <T> SetProperties of(String target, Property<T> property, T value) {
+      return new SetProperties(property.scope(), target, PropertyValues.of(property, value));
+    }
+
+    public static SetProperties ofVolume(String volume, PropertyValues properties) {
+      return new SetProperties(Property.Scope.VOLUME, volume, properties);
+    }
+
+    public static SetProperties ofPool(String pool, PropertyValues properties) {
+      return new SetProperties(Property.Scope.POOL, pool, properties);
+    }
+
+    /// It requires no capability: [PropertyTable] says which systems support each property.
     @Override
     public ChangeDescriptor descriptor() {
-      return ChangeDescriptor.ofVolumeOrSnapshot("set", volume).requiring(StorageCapability.QUOTA);
+      return isOfPool()
+          ? ChangeDescriptor.of("pool.set", target)
+          : ChangeDescriptor.ofVolumeOrSnapshot("set", target);
+    }
+
+    public boolean isOfPool() {
+      return scope == Property.Scope.POOL;
     }
   }
 
@@ -371,25 +327,6 @@ public sealed interface Change {
     public ChangeDescriptor descriptor() {
       return ChangeDescriptor.of(add.isEmpty() ? "volume.revoke" : "volume.grant", volume)
           .requiring(StorageCapability.GRANTS);
-    }
-  }
-
-  /// Replaces the I/O limits of a volume.
-  record SetIoLimits(String volume, IoLimits limits) implements Change {
-    @Override
-    public ChangeDescriptor descriptor() {
-      return ChangeDescriptor.ofVolumeOrSnapshot("set", volume)
-          .requiring(StorageCapability.IO_LIMITS);
-    }
-  }
-
-  /// Changes options of an existing volume, such as its replica count.
-  ///
-  /// @param options as in [CreateVolume]; the system rejects those that are fixed at creation
-  record SetVolumeOptions(String volume, SortedMap<String, String> options) implements Change {
-    @Override
-    public ChangeDescriptor descriptor() {
-      return ChangeDescriptor.ofVolumeOrSnapshot("set", volume);
     }
   }
 
@@ -531,81 +468,6 @@ public sealed interface Change {
     }
   }
 
-  /// Sets a pool's discard mode.
-  ///
-  /// @param mode `ignore`, `nopassdown` or `passdown`
-  record SetDiscards(String pool, String mode) implements Change {
-    @Override
-    public ChangeDescriptor descriptor() {
-      return ChangeDescriptor.of("pool.set", pool);
-    }
-  }
-
-  /// Sets how a full pool handles a write that needs space.
-  ///
-  /// @param enabled whether the write fails immediately instead of waiting for an extension
-  record SetErrorIfNoSpace(String pool, boolean enabled) implements Change {
-    @Override
-    public ChangeDescriptor descriptor() {
-      return ChangeDescriptor.of("pool.set", pool);
-    }
-  }
-
-  /// Sets several options of a pool. Null leaves an option unchanged.
-  ///
-  /// @param lowWaterBytes the free space below which the pool raises an event; 0 for none
-  /// @param discards as in [SetDiscards]
-  /// @param readOnly takes effect when the pool is next opened
-  /// @param noSpaceTimeoutSeconds how long a write waits for space; 0 for no limit
-  /// @param autoExtendStepBytes the auto-extend increment; 0 disables auto-extend
-  /// @param commitPeriodSeconds how long a write may stay uncommitted without a flush
-  /// @param reserveSpace whether the whole data file stays allocated on its disk
-  record SetPoolOptions(
-      String pool,
-      @Nullable Long lowWaterBytes,
-      @Nullable String discards,
-      @Nullable Boolean zeroNewBlocks,
-      @Nullable Boolean readOnly,
-      @Nullable Boolean errorIfNoSpace,
-      @Nullable Long noSpaceTimeoutSeconds,
-      @Nullable Long autoExtendStepBytes,
-      @Nullable Long autoExtendMaximumBytes,
-      @Nullable Long commitPeriodSeconds,
-      @Nullable Boolean reserveSpace)
-      implements Change {
-    /// Converts this to the most widely supported changes: two options have dedicated ones. Empty
-    /// if nothing is set.
-    public List<Change> toPortableChanges() {
-      if (hasAdvancedOptions() || autoExtendMaximumBytes != null) {
-        return List.of(this);
-      }
-      var changes = new ArrayList<Change>();
-      if (discards != null) {
-        changes.add(new SetDiscards(pool, discards));
-      }
-      if (errorIfNoSpace != null) {
-        changes.add(new SetErrorIfNoSpace(pool, errorIfNoSpace));
-      }
-      return changes;
-    }
-
-    /// Whether it sets an option that no other change can.
-    public boolean hasAdvancedOptions() {
-      return lowWaterBytes != null
-          || zeroNewBlocks != null
-          || readOnly != null
-          || noSpaceTimeoutSeconds != null
-          || autoExtendStepBytes != null
-          || commitPeriodSeconds != null
-          || reserveSpace != null;
-    }
-
-    @Override
-    public ChangeDescriptor descriptor() {
-      return ChangeDescriptor.of("pool.set", pool);
-    }
-  }
-
   /// Sends a pool one of the messages of the kernel's thin-pool target: `create_thin 7`.
   record SendPoolMessage(String pool, String message) implements Destructive {
     /// Whether it deletes the thin device with this number.
@@ -719,14 +581,6 @@ public sealed interface Change {
     @Override
     public ChangeDescriptor descriptor() {
       return ChangeDescriptor.ofVolumeOrSnapshot("purge", volume);
-    }
-  }
-
-  /// Sets a pool's autoextend rule; null turns it off.
-  record SetAutoExtend(String pool, Pool.@Nullable AutoExtendRule rule) implements Change {
-    @Override
-    public ChangeDescriptor descriptor() {
-      return ChangeDescriptor.of("pool.set", pool).requiring(StorageCapability.AUTO_EXTEND);
     }
   }
 

@@ -14,7 +14,8 @@ public final class IncompleteCopyValidator {
   private IncompleteCopyValidator() {}
 
   /// The uuids of the volumes that must pass [#check] before a change is planned. Resuming a copy
-  /// activates and extends it, so those changes are allowed.
+  /// activates and extends it, and its writes need its replica counts, so those changes are
+  /// allowed.
   static List<String> usedBy(Change change) {
     return switch (change) {
       case Change.CreateSnapshot c -> List.of(c.volume());
@@ -31,8 +32,9 @@ public final class IncompleteCopyValidator {
       case Change.Unlock c -> List.of(c.volume());
       case Change.Rename c -> List.of(c.volume());
       case Change.SetGrants c -> List.of(c.volume());
-      case Change.SetIoLimits c -> List.of(c.volume());
-      case Change.SetQuota c -> List.of(c.volume());
+      case Change.SetProperties c
+          when !c.isOfPool() && !c.properties().replicaCounts().equals(c.properties()) ->
+          List.of(c.target());
       case Change.SetTags c -> List.of(c.volume());
       default -> List.of();
     };

@@ -12,11 +12,12 @@ import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
-import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.storage.property.PropertyValidator;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -149,6 +150,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     }
   }
 
+  /// The properties that the driver enforces.
+  protected List<Property<?>> supportedProperties() {
+    return List.of();
+  }
+
   /// A name as messages show it.
   protected String displayName(String name) {
     return name;
@@ -218,12 +224,13 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   // --- shared rules
 
-  /// Checks that the content of the volumes that a change uses is complete and intact. Every driver
-  /// calls this first.
+  /// Checks that the properties of a change are valid, and that the content of the volumes that it
+  /// uses is complete and intact. Every driver calls this first.
   ///
   /// @throws Refused if the change uses an incomplete copy
   /// @throws StorageException.Damaged if it would pass on known damage
   public final void checkContent(Change change) throws StorageException {
+    PropertyValidator.check(change, supportedProperties());
     for (var uuid : IncompleteCopyValidator.usedBy(change)) {
       var volume = volume(uuid);
       IncompleteCopyValidator.check(displayName(volume.name()), volume.tags());
@@ -435,12 +442,13 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// @throws Refused if the name is taken, or the name or a tag is invalid
   /// @throws StorageException.NotFound if the source does not exist
   public final NameAndTags newClone(Change.CreateClone change) throws StorageException {
+    var kept = PropertyTags.decode(volume(change.source()).tags()).keptBy(Property.Operation.CLONE);
     var tags =
         derivedTags(
             change.source(),
             CloneBasedInspector.isInspectionClone(change)
                 ? Set.of()
-                : VolumeAccessSettings.encode(change.tags(), change.access()));
+                : change.settings().encode(PropertyTags.encode(change.tags(), kept)));
     tags.addAll(change.tags());
     tags.add(VolumeTags.CLONE);
     return claim(change.name(), null, null, tags);
@@ -516,7 +524,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var name = displayName(volume.name());
     var changed = Stream.concat(change.add().stream(), change.remove().stream()).toList();
     VolumeTags.checkNotReserved(changed);
-    VolumeAccessSettings.requireNoneIn(changed);
+    VolumeTags.checkNoSettings(changed);
     if (VolumeTags.isEncrypted(changed)) {
       throw new Refused(
           "encryption of '%s' cannot be turned on or off; copy its files to a new volume"
@@ -575,24 +583,29 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
         .expect("%s has %s", grant.grantee(), access);
   }
 
-  /// Plans a change of I/O limits, for a system that Lumeo serves over NBD.
+  /// Completes the plan of a change of properties. It sets those that are stored in tags; the
+  /// driver has added the steps for the others.
   ///
-  /// @throws StorageException if the volume does not exist
-  public final B setIoLimits(Change.SetIoLimits change) throws StorageException {
-    var volume = volume(change.volume());
-    var name = displayName(volume.name());
-    var tags = new TreeSet<>(volume.tags());
-    tags.removeIf(IoLimitTags::isLimit);
-    tags.addAll(IoLimitTags.of(change.limits()));
-    return tags.equals(volume.tags())
-        ? note("the I/O limits of '%s' are unchanged", name)
-        : retag("set the I/O limits of '%s'".formatted(name), volume, tags)
-            .expect(
-                "'%s' %s",
-                name,
-                change.limits().isLimited()
-                    ? "is limited to " + IoLimitTags.describe(change.limits())
-                    : "has no I/O limits");
+  /// @throws StorageException.Unsupported if a snapshot would get such a property
+  public final B setProperties(Change.SetProperties change) throws StorageException {
+    var inTags = change.properties().filter(Property::isStoredInTag);
+    if (!inTags.isEmpty()) {
+      var volume = volume(change.target());
+      var name = displayName(volume.name());
+      if (volume.isSnapshot() && !inTags.withoutDefaults().isEmpty()) {
+        throw new StorageException.Unsupported(
+            "cannot set %s for '%s', which is a snapshot; clone it, and set that for the clone"
+                .formatted(inTags, name));
+      }
+      var tags = PropertyTags.encode(volume.tags(), inTags);
+      if (!tags.equals(volume.tags())) {
+        retag("set %s for '%s'".formatted(inTags, name), volume, tags)
+            .expect("'%s' has %s", name, inTags);
+      }
+    }
+    return content.steps.isEmpty()
+        ? note("the %s already has these properties", change.isOfPool() ? "pool" : "volume")
+        : self();
   }
 
   final B retag(String title, VolumeRef volume, SortedSet<String> tags) throws StorageException {

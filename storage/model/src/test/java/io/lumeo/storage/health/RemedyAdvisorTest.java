@@ -20,6 +20,10 @@ import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.property.AutoExtend;
+import io.lumeo.storage.property.DiscardPolicy;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -166,7 +170,9 @@ public class RemedyAdvisorTest {
 
   private static Volume holdingAlone(Volume volume, long bytes) {
     return volume.withIdentity(
-        volume.uuid(), volume.name(), new Volume.Attributes(null, null, null, bytes));
+        volume.uuid(),
+        volume.name(),
+        new Volume.Attributes(null, PropertyValues.NONE, null, bytes));
   }
 
   private static List<String> adviceOn(Volume... volumes) {
@@ -390,8 +396,11 @@ public class RemedyAdvisorTest {
             new Change.ExtendSnapshotStore("snap", MIB),
             new Change.ExtendVolume("data", MIB, Change.FileSystemResize.GROW),
             new Change.GrowFileSystem("data"),
-            new Change.SetDiscards("thin", "passdown"),
-            new Change.SetAutoExtend("thin", new Pool.AutoExtendRule(70, 20, true, null)),
+            Change.SetProperties.of("thin", PropertyTable.DISCARD, DiscardPolicy.PASSDOWN),
+            Change.SetProperties.of(
+                "thin",
+                PropertyTable.AUTO_EXTEND,
+                AutoExtend.of(new Pool.AutoExtendRule(70, 20, true, null))),
             new Change.Purge("old"),
             new Change.AddDevices("vg", List.of("/dev/a b")),
             new Change.RepairPoolMetadata("thin"),

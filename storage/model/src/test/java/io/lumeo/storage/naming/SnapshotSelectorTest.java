@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.storage.InventoryTest;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.List;
@@ -79,7 +80,7 @@ class SnapshotSelectorTest {
     return snapshot.withIdentity(
         snapshot.uuid(),
         snapshot.name(),
-        new Volume.Attributes(null, null, null, null, null, sequence));
+        new Volume.Attributes(null, PropertyValues.NONE, null, null, null, sequence));
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.lumeo.storage.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.storage.property.PropertyTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
@@ -23,7 +24,7 @@ class IncompleteCopyValidatorTest {
                 new Change.Trim("v"),
                 new Change.Unlock("v", null),
                 new Change.Rename("v", "w"),
-                new Change.SetQuota("v", 0),
+                Change.SetProperties.of("v", PropertyTable.QUOTA, 0L),
                 new Change.SetTags("v", tags, tags)))
         .allSatisfy(change ->
             assertThat(IncompleteCopyValidator.usedBy(change)).containsExactly(change.subject()));

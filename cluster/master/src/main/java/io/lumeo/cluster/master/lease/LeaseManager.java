@@ -20,8 +20,8 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.PropertyTags;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -385,7 +385,7 @@ public final class LeaseManager {
   private MasterRequest.VolumeAttachment attachment(
       VolumeLease lease, @Nullable String holderAddress) {
     var volume = state.volume(lease.volume()).orElseThrow();
-    var limits = IoLimitTags.parse(volume.tags());
+    var limits = PropertyTags.decode(volume.tags()).ioLimits();
     return new MasterRequest.VolumeAttachment(
         lease,
         volume.name(),

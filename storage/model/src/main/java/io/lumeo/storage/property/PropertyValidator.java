@@ -1,0 +1,54 @@
+package io.lumeo.storage.property;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.storage.plan.Change;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// Checks all properties of a change against the table, before a driver plans any of them.
+public final class PropertyValidator {
+  private PropertyValidator() {}
+
+  /// Validates a change.
+  ///
+  /// @param supported the properties that the driver enforces
+  /// @throws StorageException.InvalidArgument if a value is out of range or in the wrong scope
+  /// @throws StorageException.Unsupported if a property is not supported, or is fixed at creation
+  public static void check(Change change, List<Property<?>> supported) throws StorageException {
+    var values = change.properties();
+    boolean creates = !(change instanceof Change.SetProperties);
+    var scope = change instanceof Change.SetProperties set ? set.scope() : Property.Scope.VOLUME;
+    values.check();
+    for (var property : values.properties()) {
+      if (property.scope() != scope) {
+        throw PropertyTable.wrongScope(property);
+      }
+      if (!supported.contains(property) && !(creates && isNoLimit(values, property))) {
+        throw unsupported(property);
+      }
+      if (property.isFixed() && !creates) {
+        throw new StorageException.Unsupported(
+            "%s is fixed at creation; create a new volume with it, and copy the data"
+                .formatted(property));
+      }
+    }
+  }
+
+  /// The error for a property that a system does not have.
+  public static StorageException.Unsupported unsupported(Property<?> property) {
+    return new StorageException.Unsupported(
+        "%s is not supported on this system, only on %s%s"
+            .formatted(
+                property,
+                property.systems().stream()
+                    .sorted()
+                    .map(Property.SystemKind::label)
+                    .collect(Collectors.joining(" and ")),
+                property.alternative().isEmpty() ? "" : "; " + property.alternative()));
+  }
+
+  /// Every system can create a volume without a limit.
+  private static boolean isNoLimit(PropertyValues values, Property<?> property) {
+    return values.get(property).equals(0L);
+  }
+}
