@@ -79,7 +79,7 @@ for (const system of ['local', 'archive']) {
 
     await visit.go('/volumes');
     await open('New volume');
-    await dialog.getByLabel('Pool').selectOption({ label: `${system}:pool` });
+    await dialog.getByLabel('Pool', { exact: true }).selectOption({ label: `${system}:pool` });
     await dialog.getByLabel('Name').fill('work');
     await dialog.getByLabel('Size').fill('100 MiB');
     await dialog.getByText('The exact commands').click();
@@ -92,10 +92,10 @@ for (const system of ['local', 'archive']) {
       await page.getByRole('img', { name: 'Current I/O' }).waitFor();
       await nbd('work', 'write -P 1 0 1M');
     }
-    await open('I/O limits');
-    await dialog.getByLabel('IOPS').fill('5000');
+    await open('Change properties');
+    await dialog.getByLabel('Maximum reads and writes per second').fill('5000');
     await visit.confirm('Save');
-    await page.getByText('5000 IOPS', { exact: true }).waitFor();
+    await page.getByText('5000', { exact: true }).waitFor();
 
     await open('Take snapshot');
     await dialog.getByLabel('Name').fill('before');

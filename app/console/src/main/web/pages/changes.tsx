@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Pool, Volume, VolumeOption } from '../api/model.ts';
+import type { Pool, Volume } from '../api/model.ts';
 import { bytes, moment, parseBytes } from '../format.ts';
 import { nameNow, safeOnHost } from '../lineage.ts';
 import { ExclusiveSpaceStatus, wouldFree } from '../components/exclusive-space.tsx';
@@ -11,6 +11,7 @@ import type { Located } from '../storage.ts';
 import { at, pathOf, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { EffectOf, canExplain } from './explanation.tsx';
+import { PropertyFields, changedValues } from './properties.tsx';
 
 /** The dialogs that change volumes, snapshots and pools, the same for every system. */
 
@@ -24,16 +25,14 @@ export function CreateVolume({ onClose }: Closing) {
   const [size, setSize] = useState('10 GiB');
   const [encrypted, setEncrypted] = useState(false);
   const [keyFile, setKeyFile] = useState('');
-  const [options, setOptions] = useState<Record<string, string>>({});
+  const [given, setGiven] = useState<Record<string, string>>({});
   const idOf = (each: Located<Pool>): string => `${each.system}:${each.uuid}`;
   const pool = chosen ? pools.find((each) => idOf(each) === chosen) : (pools.find(({ thin }) => thin) ?? pools[0]);
   const sizeBytes = parseBytes(size);
-  const declared = pool?.volumeOptions ?? [];
-  // Omit options that were chosen for another pool.
-  const given = Object.entries(options).filter(([option, value]) => value && declared.some((each) => each.name === option));
+  const declared = pool?.volumeProperties ?? [];
   const hostHasKey = pool?.capabilities.includes('host-encryption');
   const encryption = encrypted ? { encrypted, ...(hostHasKey && keyFile ? { keyFile } : {}) } : {};
-  const body = { name, pool: pool?.uuid, sizeBytes, ...encryption, ...(given.length > 0 ? { options: Object.fromEntries(given) } : {}) };
+  const body = { name, pool: pool?.uuid, sizeBytes, ...encryption, properties: changedValues(declared, {}, given) };
   return (
     <PlanDialog
       title={t.volumes.create}
@@ -49,22 +48,8 @@ export function CreateVolume({ onClose }: Closing) {
       <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} error={sizeBytes ? null : t.sizeError} />
       <Check label={t.volumes.encrypt} value={encrypted} onChange={setEncrypted} />
       {encrypted && (hostHasKey ? <TextField label={t.volumes.keyFile} value={keyFile} onChange={setKeyFile} /> : <p>{t.volumes.keyAtMount}</p>)}
-      {declared.map((option) => (
-        <OptionField key={option.name} option={option} value={options[option.name] ?? option.defaultValue} onChange={(value) => setOptions({ ...options, [option.name]: value })} />
-      ))}
+      <PropertyFields of={declared} values={given} onChange={(property, text) => setGiven({ ...given, [property]: text })} />
     </PlanDialog>
-  );
-}
-
-function OptionField({ option, value, onChange }: { option: VolumeOption; value: string; onChange: (value: string) => void }) {
-  const label = option.description;
-  if (option.choices.join() === 'false,true') {
-    return <Check label={label} value={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
-  }
-  return option.choices.length > 0 ? (
-    <Choice label={label} value={value} onChange={onChange} of={option.choices.map((each) => [each, each])} />
-  ) : (
-    <TextField label={label} value={value} onChange={onChange} />
   );
 }
 
@@ -198,56 +183,6 @@ export function SetTags({ volume, onClose }: OfVolume) {
       onClose={onClose}
     >
       <TextField label={t.tags} value={text} onChange={setText} hint={t.volumes.tagsHint} />
-    </PlanDialog>
-  );
-}
-
-export function SetIoLimits({ volume, onClose }: OfVolume) {
-  const { t } = useMessages();
-  const [shown] = useState({
-    iops: volume.ioLimits.maxIops ? String(volume.ioLimits.maxIops) : '',
-    bandwidth: volume.ioLimits.maxBytesPerSecond ? bytes(volume.ioLimits.maxBytesPerSecond) : '',
-  });
-  const [iops, setIops] = useState(shown.iops);
-  const [bandwidth, setBandwidth] = useState(shown.bandwidth);
-  const maxIops = /^\d*$/.test(iops) ? Number(iops) : null;
-  const maxBytesPerSecond = /^0?$/.test(bandwidth) ? 0 : parseBytes(bandwidth);
-  // An untouched field is not sent, because its text is rounded.
-  const ioLimits = { ...(iops !== shown.iops && { maxIops }), ...(bandwidth !== shown.bandwidth && { maxBytesPerSecond }) };
-  const isReady = maxIops !== null && maxBytesPerSecond !== null && Object.keys(ioLimits).length > 0;
-  return (
-    <PlanDialog
-      title={t.ioLimits.of(volume.name)}
-      action={t.save}
-      wish={isReady ? { method: 'PATCH', path: pathOf(volume), body: { ioLimits } } : null}
-      onClose={onClose}
-    >
-      <TextField label="IOPS" value={iops} onChange={setIops} hint={t.ioLimits.hint} error={maxIops === null ? t.ioLimits.numberError : null} />
-      <TextField label={t.ioLimits.bandwidth} value={bandwidth} onChange={setBandwidth} hint={t.ioLimits.hint} error={maxBytesPerSecond === null ? t.sizeError : null} />
-    </PlanDialog>
-  );
-}
-
-const REPLICA_OPTIONS = ['replicas', 'min-replicas'];
-
-/** The options of a pool that can be changed on an existing volume. */
-export function replicaOptions(pool: Pool | undefined): VolumeOption[] {
-  return (pool?.volumeOptions ?? []).filter(({ name }) => REPLICA_OPTIONS.includes(name));
-}
-
-export function SetReplicas({ volume, declared, onClose }: OfVolume & { declared: VolumeOption[] }) {
-  const { t } = useMessages();
-  const [options, setOptions] = useState<Record<string, string>>({});
-  return (
-    <PlanDialog
-      title={t.changes.replicasOf(volume.name)}
-      action={t.save}
-      wish={Object.keys(options).length === 0 ? null : { method: 'PATCH', path: pathOf(volume), body: { options } }}
-      onClose={onClose}
-    >
-      {declared.map((option) => (
-        <OptionField key={option.name} option={option} value={options[option.name] ?? ''} onChange={(value) => setOptions({ ...options, [option.name]: value })} />
-      ))}
     </PlanDialog>
   );
 }

@@ -17,6 +17,7 @@ import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { GrowPool } from './changes.tsx';
 import { UnreachableHosts } from './hosts.tsx';
+import { PropertiesSection } from './properties.tsx';
 import { ClearDiskErrors, ScrubPool } from './scrub.tsx';
 import { Volumes } from './volumes.tsx';
 
@@ -139,16 +140,9 @@ function Details({ pool }: { pool: Located<Pool> }) {
           </Fact>
         )}
         <Fact name={t.pools.block}>{bytes(pool.unitBytes)}</Fact>
-        {pool.options && (
-          <>
-            <Fact name={t.pools.discards}>{pool.options.discards}</Fact>
-            <Fact name={t.pools.newBlocks}>{pool.options.zeroNewBlocks ? t.pools.zeroed : t.pools.notZeroed}</Fact>
-            <Fact name={t.pools.whenFull}>{pool.options.errorIfNoSpace ? t.pools.writesFail : t.pools.writesWait}</Fact>
-            {pool.options.reserveSpace === true && <Fact name={t.pools.diskSpace}>{t.pools.spaceReserved}</Fact>}
-          </>
-        )}
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
+      <PropertiesSection name={nameOf(pool)} path={at(pool.system, 'pools', pool.uuid)} />
       <IoHistory system={pool.system} uuid={pool.uuid} pool={pool.uuid} />
       <Busiest system={pool.system} pool={pool.uuid} />
       <ForecastCharts uuid={pool.uuid} />

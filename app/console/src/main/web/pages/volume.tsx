@@ -13,17 +13,18 @@ import { Empty, Loaded, Page, Section } from '../components/page.tsx';
 import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, useStorage, useSystem } from '../storage.ts';
+import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, pathOf, useStorage, useSystem } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { VolumeBackups } from './backups.tsx';
-import { Clone, Delete, GrowVolume, Rename, RollBack, SetIoLimits, SetReplicas, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot, replicaOptions } from './changes.tsx';
+import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
 import { SpaceExplanation, canExplain } from './explanation.tsx';
 import { FileSystemSection } from './file-system.tsx';
 import { Grants } from './grants.tsx';
 import { RetentionSection } from './retention.tsx';
 import { MoveButton, Moving } from './migration.tsx';
 import { CreatePolicy } from './policies.tsx';
+import { PropertiesSection } from './properties.tsx';
 import { Recovery } from './recovery.tsx';
 import { fillOf, takenBytes, kindOf } from './volumes.tsx';
 
@@ -59,7 +60,6 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
   const { isSnapshot, isUnlocked, capabilities } = volume;
   const target = isSnapshot ? all.find((each) => each.uuid === volume.originUuid && !each.isSnapshot) : volume;
   const snapshots = (isSnapshot ? [volume] : relatives(all, volume)).filter((each) => each.capabilities.includes('roll-back'));
-  const declared = replicaOptions(find(useStorage('pools', volume.system).data, volume.poolUuid));
   // The key closes an open Lock when another user locks: it would turn into Unlock.
   const simple = (verb: string, action: string) => (
     <Opener key={verb} label={action} dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />} />
@@ -93,10 +93,6 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
         return <Opener key={client} label={action} dialog={(onClose) => <Simple volume={volume} verb="unblock" query={{ client }} action={action} onClose={onClose} />} />;
       })}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
-      {!isSnapshot && declared.length > 0 && (
-        <Opener label={t.changes.replicas} dialog={(onClose) => <SetReplicas volume={volume} declared={declared} onClose={onClose} />} />
-      )}
-      {capabilities.includes('io-limits') && <Opener label={t.ioLimits.title} dialog={(onClose) => <SetIoLimits volume={volume} onClose={onClose} />} />}
       {!isSnapshot && <MoveButton volume={volume} />}
       <Opener label={t.changes.rename} dialog={(onClose) => <Rename volume={volume} onClose={onClose} />} />
       <Opener label={t.tags} dialog={(onClose) => <SetTags volume={volume} onClose={onClose} />} />
@@ -132,7 +128,8 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
       {!volume.isSnapshot && <IoHistory system={volume.system} uuid={volume.uuid} pool={volume.poolUuid} />}
       {!volume.isSnapshot && <Grants volume={volume} />}
       <ForecastCharts uuid={volume.uuid} />
-      <Properties volume={volume} />
+      {!volume.isSnapshot && <PropertiesSection name={volume.name} path={pathOf(volume)} />}
+      <About volume={volume} />
     </>
   );
 }
@@ -235,10 +232,8 @@ function Access({ volume, system }: Of & { system: System }) {
 
 const reload = (): Promise<void> => refresh('/systems/');
 
-function Properties({ volume }: Of) {
+function About({ volume }: Of) {
   const { t } = useMessages();
-  const { maxIops, maxBytesPerSecond } = volume.ioLimits;
-  const limits = [maxIops && `${maxIops} IOPS`, maxBytesPerSecond && `${bytes(maxBytesPerSecond)}/s`].filter(Boolean).join(' · ');
   const encryption = volume.isUnlocked !== null && (volume.isUnlocked ? t.volumes.encrypted : t.volumes.locked);
   return (
     <Section title={t.volumes.facts}>
@@ -256,8 +251,6 @@ function Properties({ volume }: Of) {
         {volume.attachedBy.length > 0 && <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(', ')}</Fact>}
         {volume.blocked.length > 0 && <Fact name={t.volumes.blocked}>{volume.blocked.join(', ')}</Fact>}
         {volume.isEncrypted && <Fact name={t.volumes.encryption}>LUKS</Fact>}
-        {volume.quotaBytes !== null && <Fact name={t.volumes.quota}>{bytes(volume.quotaBytes)}</Fact>}
-        {limits && <Fact name={t.ioLimits.title}>{limits}</Fact>}
         <Fact name={t.created}>
           <Time at={volume.createdAt} />
         </Fact>

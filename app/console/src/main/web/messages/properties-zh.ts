@@ -1,0 +1,20 @@
+/** The Chinese description of each property in the server's `PropertyTable`. */
+export const propertiesZh: Record<string, string> = {
+  quota: '卷最多可使用的存储池空间',
+  'max-iops': '每秒最多读写次数，所有客户端合计',
+  'max-bandwidth': '每秒最多读写字节数，所有客户端合计',
+  replicas: '副本数',
+  'min-replicas': '写入所需的副本数（默认三副本时为 2，否则为 1）',
+  thick: '创建时预留全部空间',
+  pinned: '所有数据保留在性能层',
+  'prefer-local': '应存放一个副本的主机或数据节点',
+  'auto-extend': '存储池何时扩容、每次扩多少、最大到多少',
+  'low-water': '可用空间低于此值时存储池发出事件',
+  discard: '丢弃请求是否释放数据块，以及是否下传到磁盘',
+  'zero-new-blocks': '将只写入一部分的新数据块的其余部分清零',
+  'error-if-no-space': '存储池写满时，写入立即失败而不是排队等待',
+  'no-space-timeout': '存储池写满时，写入等待空间的时长',
+  'commit-period': '元数据自动提交的间隔',
+  'reserve-space': '在磁盘上为整个数据文件保留空间',
+  'read-only': '从下次打开起不再写入存储池',
+};
