@@ -32,6 +32,7 @@ import io.lumeo.storage.VolumeDifference;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,7 +64,7 @@ final class ServerEventPublisher implements MonitoringListener {
   private record Published(Inventory inventory, VolumeCounts counts) {}
 
   /// A volume's settable fields; a change in usage is no event.
-  private record Version(String name, long sizeBytes, int tags, @Nullable Long quotaBytes) {}
+  private record Version(String name, long sizeBytes, int tags, PropertyValues properties) {}
 
   /// A volume that was deleted or went to the trash.
   private record VolumeRemoved(String system, String uuid, String name, boolean gone) {}
@@ -139,7 +140,7 @@ final class ServerEventPublisher implements MonitoringListener {
         volume.name(),
         volume.sizeBytes(),
         volume.tags().hashCode(),
-        volume.attributes().quotaBytes());
+        volume.attributes().properties());
   }
 
   @Override

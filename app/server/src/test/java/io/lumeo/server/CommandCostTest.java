@@ -38,6 +38,8 @@ class CommandCostTest {
           "volume show v#",
           "volume resize v# 2M",
           "volume set v# --tag office",
+          "volume set v# quota=1G",
+          "volume get v#",
           "volume export v#",
           "snapshot create v# s#",
           "snapshot list v#",

@@ -52,7 +52,10 @@ final class PoolInventoryMapper {
               Map.of("activate", RemedyAction.SERVE_POOL),
               "Stop the process that has the pool open, then check the pool.",
               RemedyAction.CHECK_POOL.of().readOnly(),
-              Remedy.manual("Free some space on the file system that holds the files of {name}.")));
+              Remedy.manual("Free some space on the file system that holds the files of {name}.")),
+          PoolProperties.SUPPORTED,
+          null,
+          PoolTraits.SpaceSharing.NOTHING);
 
   private static final int MIN_THRESHOLD_PERCENT = 50;
   private static final int MAX_THRESHOLD_PERCENT = 99;
@@ -179,27 +182,11 @@ final class PoolInventoryMapper {
             : pool.health(),
         capabilities(),
         RaidLayout.LINEAR,
-        options(pool),
+        PoolProperties.of(pool.options(), pool.status().dataBlockBytes()),
         null,
         pool.dataFile(),
         pool.metadataFile(),
         pool.ioErrors());
-  }
-
-  private static Pool.Options options(PoolSummary pool) {
-    var options = pool.options();
-    var extension = options.autoExtension();
-    return new Pool.Options(
-        PoolOptionsUpdater.formatDiscardMode(options.discard()),
-        options.zeroNewBlocks(),
-        options.errorIfNoSpace(),
-        pool.lowWaterBytes(),
-        options.readOnly(),
-        options.noSpaceTimeout().toSeconds(),
-        extension == null ? 0 : extension.step().bytesAt(pool.status().dataTotalBytes()),
-        extension == null ? null : extension.limitBytes(),
-        options.commitPeriod().toSeconds(),
-        options.reserveSpace());
   }
 
   private static SpaceUsage metadata(PoolSummary pool) {
@@ -284,7 +271,7 @@ final class PoolInventoryMapper {
         RaidLayout.LINEAR,
         new Volume.Attributes(
             one.isInTrash() ? null : address(ref),
-            volume.quotaBytes(),
+            PoolProperties.of(volume),
             volume.externalOrigin(),
             null,
             null,
