@@ -25,6 +25,8 @@ public final class DriverCapabilities {
     this.refusals = refusals;
   }
 
+  /// Declares the capabilities of a driver.
+  ///
   /// @param system the system or its kind, for messages: `a cluster`
   public static DriverCapabilities of(String system, Set<StorageCapability> supported) {
     return new DriverCapabilities(system, Set.copyOf(supported), Map.of());
