@@ -12,6 +12,7 @@
   <artifactId>pools</artifactId>
   <description>The storage driver for Lumeo's own pools.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -5,6 +5,8 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.pools {
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.thin;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.pools;

@@ -19,7 +19,6 @@ import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
-import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -253,13 +252,14 @@ record CephInventory(
         HealthStatus.ok(),
         capabilities(item),
         RaidLayout.LINEAR,
-        new Volume.Attributes(
-            VolumeTags.isInTrash(tags) || !item.isAddressable() ? null : item.address(identity),
-            PropertyValues.NONE,
-            null,
-            item.isSnapshot() ? null : written(item).orElse(null),
-            unlessOwn(dataPool(item), namespace),
-            item.snapshot() == null ? null : item.snapshot().id()));
+        Volume.Attributes.NONE
+            .with()
+            .address(
+                VolumeTags.isInTrash(tags) || !item.isAddressable() ? null : item.address(identity))
+            .exclusiveBytes(item.isSnapshot() ? null : written(item).orElse(null))
+            .dataPool(unlessOwn(dataPool(item), namespace))
+            .sequence(item.snapshot() == null ? null : item.snapshot().id())
+            .build());
   }
 
   /// Returns the bytes written since the previous snapshot.

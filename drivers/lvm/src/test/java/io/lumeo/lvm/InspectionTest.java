@@ -139,7 +139,8 @@ class InspectionTest {
     var target = Files.createFile(directory.resolve("download"));
     var request =
         new SnapshotInspectionRequest(
-            thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null, target);
+                thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null)
+            .withDownloadTo(target);
     var found = system().inspect(request, ProgressMonitor.none());
     assertThat(found.checks()).extracting(CheckOutcome::detail).containsExactly(problem);
     assertThat(found.copied()).isEmpty();

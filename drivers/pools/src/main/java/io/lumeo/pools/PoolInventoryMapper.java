@@ -269,16 +269,15 @@ final class PoolInventoryMapper {
         health(volume),
         capabilities(one, origin),
         RaidLayout.LINEAR,
-        new Volume.Attributes(
-            one.isInTrash() ? null : address(ref),
-            PoolProperties.of(volume),
-            volume.externalOrigin(),
-            null,
-            null,
-            state.sequence(volume),
-            null,
-            damage.get(volume.id()),
-            holders.entries().isEmpty() ? null : holders.entries()));
+        Volume.Attributes.NONE
+            .with()
+            .address(one.isInTrash() ? null : address(ref))
+            .properties(PoolProperties.of(volume))
+            .externalOrigin(volume.externalOrigin())
+            .sequence(state.sequence(volume))
+            .damage(damage.get(volume.id()))
+            .holders(holders.entries().isEmpty() ? null : holders.entries())
+            .build());
   }
 
   private HealthStatus health(ThinVolume volume) {

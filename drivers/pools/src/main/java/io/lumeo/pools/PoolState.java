@@ -9,6 +9,7 @@ import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.VolumeHolderTable;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// @param details of the selected volumes; one that was deleted a moment ago has none
 /// @param clients the clients of each selected volume, by its name: one entry per connection
 /// @param exportAddress the address of any NBD export; null if the pool has none
+@RecordBuilder
 record PoolState(
     PoolSummary pool,
     VolumeIndex index,
@@ -38,7 +40,8 @@ record PoolState(
     Map<String, List<String>> clients,
     @Nullable String exportAddress,
     Map<ThinDeviceId, VolumeHolders> holders,
-    Instant takenAt) {
+    Instant takenAt)
+    implements PoolStateRecordBuilder.With {
   /// How often a concurrently changing pool is read again.
   private static final int MAX_READ_ATTEMPTS = 5;
 
@@ -123,16 +126,7 @@ record PoolState(
 
   /// Returns a copy with the usage and clients of an earlier state, which may have a wider scope.
   PoolState withUsageOf(PoolState earlier) {
-    return new PoolState(
-        pool,
-        index,
-        selected,
-        isComplete,
-        earlier.details,
-        earlier.clients,
-        exportAddress,
-        holders,
-        takenAt);
+    return with().details(earlier.details).clients(earlier.clients).build();
   }
 
   /// All volumes, also outside the scope.

@@ -782,7 +782,9 @@ class PoolStorageSystemTest {
     assertThat(pool.read("v")).isEqualTo(9);
     assertThat(pool.volume("v").attributes())
         .isEqualTo(
-            new Volume.Attributes(null, PropertyValues.of(PropertyTable.QUOTA, BLOCK), base));
+            Volume.Attributes.NONE
+                .withProperties(PropertyValues.of(PropertyTable.QUOTA, BLOCK))
+                .withExternalOrigin(base));
     pool.apply(Change.SetProperties.of(pool.uuid("v"), PropertyTable.QUOTA, 0L));
     pool.apply(
         new Change.CreateClone(
@@ -796,12 +798,16 @@ class PoolStorageSystemTest {
         new NbdExportView(
             "v", "nbd+unix:///v?socket=/s", null, MIB, false, 0, List.of(), IoCountersView.NONE));
     assertThat(pool.volume("v").attributes())
-        .isEqualTo(new Volume.Attributes("nbd+unix:///v?socket=/s", PropertyValues.NONE, base));
+        .isEqualTo(
+            Volume.Attributes.NONE.withAddress("nbd+unix:///v?socket=/s").withExternalOrigin(base));
     assertThat(pool.volume("c+d").attributes())
         .isEqualTo(
-            new Volume.Attributes(
-                "nbd+unix:///c%2Bd?socket=/s",
-                PropertyValues.of(PropertyTable.QUOTA, 2 * BLOCK), base));
+            Volume.Attributes.NONE
+                .with()
+                .address("nbd+unix:///c%2Bd?socket=/s")
+                .properties(PropertyValues.of(PropertyTable.QUOTA, 2 * BLOCK))
+                .externalOrigin(base)
+                .build());
   }
 
   @Test

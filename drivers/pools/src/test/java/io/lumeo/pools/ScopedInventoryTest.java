@@ -115,9 +115,7 @@ class ScopedInventoryTest {
   private static Set<Volume> withoutAddresses(Inventory inventory) {
     return inventory.volumes().stream()
         .map(one ->
-            one.withIdentity(
-                one.uuid(),
-                one.name(),
+            one.withAttributes(
                 RecordCopy.of(one.attributes()).set(Volume.Attributes::address).to("").build()))
         .collect(Collectors.toSet());
   }

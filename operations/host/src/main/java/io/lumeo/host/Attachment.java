@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.problem.RemedyAction;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// @param directory the real path of the directory of its pool or gateway; null if it has none
 /// @param owner the user who owns that directory, and thus controls the device
 /// @param decryption null to attach the volume's bytes as they are
+@RecordBuilder
 public record Attachment(
     String id,
     String name,
@@ -32,7 +34,8 @@ public record Attachment(
     @Nullable String owner,
     Purpose purpose,
     VolumeSource source,
-    @OmitIfNull @Nullable Decryption decryption) {
+    @OmitIfNull @Nullable Decryption decryption)
+    implements AttachmentRecordBuilder.With {
   /// Precedes the name of the record in the ID of an [#unreadable] attachment.
   static final String UNREADABLE = "unreadable/";
 
@@ -149,12 +152,11 @@ public record Attachment(
 
   /// The record for attaching it once.
   Attachment pinned() throws IOException {
-    return new Attachment(
-        id, name, snapshot, directory, owner, purpose, source.pinned(), decryption);
+    return withSource(source.pinned());
   }
 
   Attachment decrypted(Decryption how) {
-    return new Attachment(id, name, snapshot, directory, owner, purpose, source, how);
+    return withDecryption(how);
   }
 
   /// As [#decrypted], but rejects a logical volume: LVM would resize and snapshot it without its
@@ -211,6 +213,6 @@ public record Attachment(
   }
 
   Attachment movedTo(@Nullable String directory, VolumeSource source) {
-    return new Attachment(id, name, snapshot, directory, owner, purpose, source, decryption);
+    return with().directory(directory).source(source).build();
   }
 }

@@ -3,8 +3,6 @@ package io.lumeo.architecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.source.tree.ClassTree;
-import com.sun.source.tree.ExpressionTree;
-import com.sun.source.tree.MethodInvocationTree;
 import com.sun.source.tree.MethodTree;
 import com.sun.source.tree.NewClassTree;
 import com.sun.source.tree.Tree;
@@ -16,9 +14,24 @@ import java.util.stream.Stream;
 import javax.lang.model.element.Modifier;
 import org.junit.jupiter.api.Test;
 
-/// Finds transposed arguments where a record copies itself. The compiler accepts them if the
-/// components have the same type.
+/// Checks how records copy themselves. The compiler accepts transposed arguments if the components
+/// have the same type, and a new component has to be added to every handwritten copy.
 class RecordCopyMethodsTest {
+  private static final int MAX_COMPONENTS_OF_HANDWRITTEN_COPY = 7;
+
+  @Test
+  void largeRecordsGenerateTheirCopyMethods() {
+    assertThat(SourceElement.ALL)
+        .filteredOn(element -> element.tree().getKind() == Tree.Kind.RECORD)
+        .map(element -> (ClassTree) element.tree())
+        .filteredOn(type -> components(type).size() > MAX_COMPONENTS_OF_HANDWRITTEN_COPY)
+        .isNotEmpty()
+        .filteredOn(RecordCopyMethodsTest::copiesByHand)
+        .map(type -> type.getSimpleName().toString())
+        .as("records that need @RecordBuilder")
+        .isEmpty();
+  }
+
   @Test
   void copyMethodsKeepEveryComponentInItsPosition() {
     assertThat(SourceElement.ALL)
@@ -28,56 +41,60 @@ class RecordCopyMethodsTest {
         .isEmpty();
   }
 
-  /// Checks the calls of the canonical constructor and of `copy` in methods that return the record.
-  /// A method that reverses something swaps components on purpose.
+  /// Whether a call of the constructor passes most components on unchanged.
+  private static boolean copiesByHand(ClassTree type) {
+    var names = components(type).stream().map(it -> it.getName().toString()).toList();
+    return constructorCalls(type).stream()
+        .anyMatch(
+            arguments -> 2 * arguments.stream().filter(names::contains).count() > names.size());
+  }
+
   private static List<String> misplacedArguments(ClassTree type) {
-    var name = type.getSimpleName().toString();
-    var components =
-        members(type, VariableTree.class)
-            .filter(field -> !field.getModifiers().getFlags().contains(Modifier.STATIC))
-            .toList();
-    var methods =
-        members(type, MethodTree.class)
-            .filter(method ->
-                name.equals(String.valueOf(method.getReturnType()))
-                    && !method.getName().toString().startsWith("reverse")
-                    && !method.getModifiers().getFlags().contains(Modifier.STATIC))
-            .toList();
+    var names = components(type).stream().map(it -> it.getName().toString()).toList();
     var misplaced = new ArrayList<String>();
+    for (var arguments : constructorCalls(type)) {
+      for (int i = 0; i < names.size(); i++) {
+        var argument = arguments.get(i);
+        if (names.contains(argument) && !names.get(i).equals(argument)) {
+          misplaced.add(
+              "%s passes %s as %s".formatted(type.getSimpleName(), argument, names.get(i)));
+        }
+      }
+    }
+    return misplaced;
+  }
+
+  /// The arguments of each call of the canonical constructor in a copy method.
+  private static List<List<String>> constructorCalls(ClassTree type) {
+    var calls = new ArrayList<List<String>>();
     new TreeScanner<Void, Void>() {
       @Override
       public Void visitNewClass(NewClassTree call, Void unused) {
-        if (call.getIdentifier().toString().equals(name)) {
-          check(call.getArguments(), components);
+        if (type.getSimpleName().contentEquals(call.getIdentifier().toString())
+            && call.getArguments().size() == components(type).size()) {
+          calls.add(call.getArguments().stream().map(Object::toString).toList());
         }
         return super.visitNewClass(call, unused);
       }
+    }.scan(copyMethods(type), null);
+    return calls;
+  }
 
-      @Override
-      public Void visitMethodInvocation(MethodInvocationTree call, Void unused) {
-        if (call.getMethodSelect().toString().equals("copy")) {
-          methods.stream()
-              .filter(method -> method.getName().contentEquals("copy"))
-              .forEach(method -> check(call.getArguments(), method.getParameters()));
-        }
-        return super.visitMethodInvocation(call, unused);
-      }
+  private static List<VariableTree> components(ClassTree type) {
+    return members(type, VariableTree.class)
+        .filter(field -> !field.getModifiers().getFlags().contains(Modifier.STATIC))
+        .toList();
+  }
 
-      private void check(
-          List<? extends ExpressionTree> arguments, List<? extends VariableTree> parameters) {
-        if (arguments.size() != parameters.size()) {
-          return;
-        }
-        var names = parameters.stream().map(it -> it.getName().toString()).toList();
-        for (int i = 0; i < names.size(); i++) {
-          var argument = arguments.get(i).toString();
-          if (names.contains(argument) && !names.get(i).equals(argument)) {
-            misplaced.add("%s passes %s as %s".formatted(name, argument, names.get(i)));
-          }
-        }
-      }
-    }.scan(methods, null);
-    return misplaced;
+  /// The instance methods that return the record. One that reverses something swaps components on
+  /// purpose.
+  private static List<MethodTree> copyMethods(ClassTree type) {
+    return members(type, MethodTree.class)
+        .filter(method ->
+            type.getSimpleName().contentEquals(String.valueOf(method.getReturnType()))
+                && !method.getName().toString().startsWith("reverse")
+                && !method.getModifiers().getFlags().contains(Modifier.STATIC))
+        .toList();
   }
 
   private static <T> Stream<T> members(ClassTree type, Class<T> kind) {

@@ -9,7 +9,6 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -262,7 +261,7 @@ final class InMemoryStorageState {
                 : HealthStatus.ok(),
             offered(capabilities(volume)),
             RaidLayout.LINEAR,
-            new Volume.Attributes(volume.active ? address : null, PropertyValues.NONE, null))
+            Volume.Attributes.NONE.withAddress(volume.active ? address : null))
         .resolveAlias();
   }
 

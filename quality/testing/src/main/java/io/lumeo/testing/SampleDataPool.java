@@ -6,7 +6,6 @@ import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -48,7 +47,7 @@ public final class SampleDataPool {
         List.of(
             RecordCopy.of(db)
                 .set(Volume::attributes)
-                .to(new Volume.Attributes(null, PropertyValues.NONE, null, null, "data", null))
+                .to(Volume.Attributes.NONE.withDataPool("data"))
                 .build()),
         List.of(),
         List.of());

@@ -37,22 +37,15 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
     super(system);
     this.damaged = damaged;
     var old = damaged.attributes();
-    var withoutAliasOrDamage =
-        new Volume.Attributes(
-            old.address(),
-            old.properties(),
-            old.externalOrigin(),
-            old.exclusiveBytes(),
-            old.dataPool(),
-            old.sequence());
+    var withoutAliasOrDamage = old.with().alias(null).damage(null).holders(null).build();
     salvaged =
         damaged
-            .withIdentity(
+            .withUuid(
                 UUID.nameUUIDFromBytes(
                         ("unreadable " + damaged.uuid()).getBytes(StandardCharsets.UTF_8))
-                    .toString(),
-                damaged.name() + "-salvaged",
-                withoutAliasOrDamage)
+                    .toString())
+            .withName(damaged.name() + "-salvaged")
+            .withAttributes(withoutAliasOrDamage)
             .withTags(VolumeTags.withInherited(List.of(VolumeTags.SALVAGED), damaged.tags()));
   }
 

@@ -49,28 +49,18 @@ public record FileSystemInfo(
     }
   }
 
-  /// A file system that is unmounted, or mounted writable in one place.
+  /// A file system directly on the volume.
   public FileSystemInfo(
-      String type,
-      @Nullable String uuid,
-      @Nullable String mountPoint,
-      @Nullable SpaceUsage usage,
-      @Nullable String unlockedDevice) {
+      String type, @Nullable String uuid, @Nullable String mountPoint, @Nullable SpaceUsage usage) {
     this(
         type,
         uuid,
         mountPoint,
         usage,
-        unlockedDevice,
+        null,
         mountPoint == null ? List.of() : List.of(mountPoint),
         mountPoint == null ? MountState.UNMOUNTED : MountState.READ_WRITE,
         null);
-  }
-
-  /// A file system directly on the volume.
-  public FileSystemInfo(
-      String type, @Nullable String uuid, @Nullable String mountPoint, @Nullable SpaceUsage usage) {
-    this(type, uuid, mountPoint, usage, null);
   }
 
   /// Whether its volume is encrypted.

@@ -5,6 +5,7 @@ import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertyValues;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Optional;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// @param dataFile the file that stores its data, or null if that is not a file
 /// @param metadataFile the same for its metadata
 /// @param ioErrors null if the system does not count them
+@RecordBuilder
 public record Pool(
     String uuid,
     String name,
@@ -48,7 +50,8 @@ public record Pool(
     @Nullable SpaceUsage usable,
     @Nullable BackingFile dataFile,
     @Nullable BackingFile metadataFile,
-    @OmitIfNull @Nullable IoErrors ioErrors) {
+    @OmitIfNull @Nullable IoErrors ioErrors)
+    implements PoolRecordBuilder.With {
 
   /// The failed operations on the disks under a pool, since they were last cleared.
   ///
@@ -63,44 +66,6 @@ public record Pool(
       return "the disk has had %d read, %d write and %d flush errors (last: %s)"
           .formatted(reads, writes, flushes, last);
     }
-  }
-
-  /// A pool that is not stored in files.
-  public Pool(
-      String uuid,
-      String name,
-      PoolTraits traits,
-      @Nullable String parent,
-      SpaceUsage data,
-      @Nullable SpaceUsage metadata,
-      long unitBytes,
-      long sequence,
-      @Nullable AutoExtendRule autoExtend,
-      SortedSet<String> tags,
-      HealthStatus health,
-      Set<StorageCapability> capabilities,
-      RaidLayout layout,
-      PropertyValues properties,
-      @Nullable SpaceUsage usable) {
-    this(
-        uuid,
-        name,
-        traits,
-        parent,
-        data,
-        metadata,
-        unitBytes,
-        sequence,
-        autoExtend,
-        tags,
-        health,
-        capabilities,
-        layout,
-        properties,
-        usable,
-        null,
-        null,
-        null);
   }
 
   /// A linear pool without properties.
@@ -132,6 +97,9 @@ public record Pool(
         capabilities,
         RaidLayout.LINEAR,
         PropertyValues.NONE,
+        null,
+        null,
+        null,
         null);
   }
 

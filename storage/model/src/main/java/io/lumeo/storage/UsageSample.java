@@ -37,24 +37,12 @@ public record UsageSample(
 
   /// A copy of the pool with the values that this sample reports.
   public Pool applyTo(Pool pool) {
-    return new Pool(
-        pool.uuid(),
-        pool.name(),
-        pool.traits(),
-        pool.parent(),
-        data == null ? pool.data() : data,
-        metadata == null ? pool.metadata() : metadata,
-        pool.unitBytes(),
-        pool.sequence(),
-        pool.autoExtend(),
-        pool.tags(),
-        health,
-        pool.capabilities(),
-        pool.layout(),
-        pool.properties(),
-        pool.usable(),
-        dataFile,
-        metadataFile,
-        pool.ioErrors());
+    return pool.with()
+        .data(data == null ? pool.data() : data)
+        .metadata(metadata == null ? pool.metadata() : metadata)
+        .health(health)
+        .dataFile(dataFile)
+        .metadataFile(metadataFile)
+        .build();
   }
 }

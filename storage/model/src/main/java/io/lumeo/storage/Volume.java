@@ -12,6 +12,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.storage.property.PropertyValues;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// @param fileSystem null if none was found or the volume was not probed
 /// @param layout its layout in its volume group
 /// @param attributes its optional attributes
+@RecordBuilder
 public record Volume(
     String uuid,
     String name,
@@ -51,7 +53,8 @@ public record Volume(
     HealthStatus health,
     Set<StorageCapability> capabilities,
     RaidLayout layout,
-    Attributes attributes) {
+    Attributes attributes)
+    implements VolumeRecordBuilder.With {
 
   /// The optional attributes of a volume; each but `properties` is null if absent.
   ///
@@ -66,6 +69,7 @@ public record Volume(
   /// @param alias the name that it is stored under, if that differs; see [SnapshotAliasMapper]
   /// @param damage what its pool has recorded; null if nothing
   /// @param holders null if it has none, or its system does not record them
+  @RecordBuilder
   public record Attributes(
       @Nullable String address,
       @JsonFields(PropertyForms.Listed.class) PropertyValues properties,
@@ -75,98 +79,13 @@ public record Volume(
       @Nullable Long sequence,
       @Nullable String alias,
       @OmitIfNull @Nullable List<VolumeDamage> damage,
-      @OmitIfNull @Nullable List<VolumeHolder> holders) {
-
-    /// Attributes without an alias.
-    public Attributes(
-        @Nullable String address,
-        PropertyValues properties,
-        @Nullable String externalOrigin,
-        @Nullable Long exclusiveBytes,
-        @Nullable String dataPool,
-        @Nullable Long sequence) {
-      this(
-          address,
-          properties,
-          externalOrigin,
-          exclusiveBytes,
-          dataPool,
-          sequence,
-          null,
-          null,
-          null);
-    }
-
-    /// Attributes without a separate data pool.
-    public Attributes(
-        @Nullable String address,
-        PropertyValues properties,
-        @Nullable String externalOrigin,
-        @Nullable Long exclusiveBytes) {
-      this(address, properties, externalOrigin, exclusiveBytes, null, null);
-    }
-
-    /// Attributes without a known exclusive size.
-    public Attributes(
-        @Nullable String address, PropertyValues properties, @Nullable String externalOrigin) {
-      this(address, properties, externalOrigin, null);
-    }
-
-    private Attributes withAlias(@Nullable String alias) {
-      return new Attributes(
-          address,
-          properties,
-          externalOrigin,
-          exclusiveBytes,
-          dataPool,
-          sequence,
-          alias,
-          damage,
-          holders);
-    }
+      @OmitIfNull @Nullable List<VolumeHolder> holders)
+      implements VolumeAttributesRecordBuilder.With {
+    public static final Attributes NONE =
+        new Attributes(null, PropertyValues.NONE, null, null, null, null, null, null, null);
   }
 
-  /// A volume that is addressed by its device path, without properties or an external origin.
-  public Volume(
-      String uuid,
-      String name,
-      String pool,
-      Kind kind,
-      long sizeBytes,
-      @Nullable String path,
-      @Nullable SpaceUsage data,
-      @Nullable String origin,
-      @Nullable Instant createdAt,
-      SortedSet<String> tags,
-      boolean active,
-      boolean open,
-      boolean readOnly,
-      @Nullable FileSystemInfo fileSystem,
-      HealthStatus health,
-      Set<StorageCapability> capabilities,
-      RaidLayout layout) {
-    this(
-        uuid,
-        name,
-        pool,
-        kind,
-        sizeBytes,
-        path,
-        data,
-        origin,
-        createdAt,
-        tags,
-        active,
-        open,
-        readOnly,
-        fileSystem,
-        health,
-        capabilities,
-        layout,
-        new Attributes(active ? path : null, PropertyValues.NONE, null));
-  }
-
-  /// A linear volume.
+  /// A linear volume that is addressed by its device path, and has no other attributes.
   public Volume(
       String uuid,
       String name,
@@ -201,7 +120,8 @@ public record Volume(
         fileSystem,
         health,
         capabilities,
-        RaidLayout.LINEAR);
+        RaidLayout.LINEAR,
+        Attributes.NONE.withAddress(active ? path : null));
   }
 
   public enum Kind {
@@ -256,7 +176,9 @@ public record Volume(
   /// Applies [SnapshotAliasMapper] to a volume that a driver has built with its stored name.
   public Volume resolveAlias() {
     var resolved = SnapshotAliasMapper.nameOf(name, tags);
-    return resolved.equals(name) ? this : withIdentity(uuid, resolved, attributes.withAlias(name));
+    return resolved.equals(name)
+        ? this
+        : withName(resolved).withAttributes(attributes.withAlias(name));
   }
 
   public VolumeRef ref() {
@@ -273,74 +195,25 @@ public record Volume(
     return Objects.requireNonNullElse(attributes.dataPool(), pool);
   }
 
-  /// A copy with other tags.
+  /// Returns this very volume if the tags are equal, which keeps comparisons of inventories cheap.
+  @Override
   public Volume withTags(SortedSet<String> newTags) {
-    return newTags.equals(tags)
-        ? this
-        : copy(uuid, name, data, newTags, open, fileSystem, health, attributes);
+    return newTags.equals(tags) ? this : with().tags(newTags).build();
   }
 
   /// A copy with new usage and health.
   ///
   /// @param newData null keeps the current usage
   public Volume withUsage(@Nullable SpaceUsage newData, HealthStatus newHealth) {
-    return copy(
-        uuid,
-        name,
-        newData == null ? data : newData,
-        tags,
-        open,
-        fileSystem,
-        newHealth,
-        attributes);
+    return with().data(newData == null ? data : newData).health(newHealth).build();
   }
 
   public boolean supports(StorageCapability capability) {
     return capabilities.contains(capability);
   }
 
-  /// Returns a copy with another name.
-  public Volume withName(String name) {
-    return withIdentity(uuid, name, attributes);
-  }
-
-  /// Returns a copy with another UUID, name and attributes.
-  public Volume withIdentity(String uuid, String name, Attributes attributes) {
-    return copy(uuid, name, data, tags, open, fileSystem, health, attributes);
-  }
-
   /// Returns a copy that is open, with the given file system.
   public Volume openedWith(@Nullable FileSystemInfo fileSystem) {
-    return copy(uuid, name, data, tags, true, fileSystem, health, attributes);
-  }
-
-  private Volume copy(
-      String uuid,
-      String name,
-      @Nullable SpaceUsage data,
-      SortedSet<String> tags,
-      boolean open,
-      @Nullable FileSystemInfo fileSystem,
-      HealthStatus health,
-      Attributes attributes) {
-    return new Volume(
-        uuid,
-        name,
-        pool,
-        kind,
-        sizeBytes,
-        path,
-        data,
-        origin,
-        createdAt,
-        tags,
-        active,
-        open,
-        readOnly,
-        fileSystem,
-        health,
-        capabilities,
-        layout,
-        attributes);
+    return with().open(true).fileSystem(fileSystem).build();
   }
 }

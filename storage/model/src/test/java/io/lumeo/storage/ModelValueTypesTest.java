@@ -110,7 +110,7 @@ class ModelValueTypesTest {
     assertThat(new FileSystemInfo("xfs", null, "/srv", null))
         .isNotEqualTo(new FileSystemInfo("xfs", null, null, null));
     assertThat(new FileSystemInfo("crypto_LUKS", "u", null, null).isLocked()).isTrue();
-    var unlocked = new FileSystemInfo("xfs", "u", null, null, "/dev/mapper/x");
+    var unlocked = new FileSystemInfo("xfs", "u", null, null).withUnlockedDevice("/dev/mapper/x");
     assertThat(unlocked.isLocked()).isFalse();
     assertThat(unlocked.isEncrypted()).isTrue();
     assertThat(new FileSystemInfo("xfs", "u", null, null).isEncrypted()).isFalse();

@@ -91,11 +91,6 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
     public AcquireLease(GatewayStatus gateway, String volume, long attachment, long resumeEpoch) {
       this(gateway, volume, attachment, resumeEpoch, null);
     }
-
-    /// Creates a request for a new attachment.
-    public AcquireLease(GatewayStatus gateway, String volume, long attachment) {
-      this(gateway, volume, attachment, 0);
-    }
   }
 
   /// A lease and the attributes of its volume.

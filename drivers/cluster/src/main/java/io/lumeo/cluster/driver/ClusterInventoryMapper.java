@@ -20,7 +20,6 @@ import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.PropertyForms;
-import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -93,25 +92,23 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
 
   private Pool pool(long sequence) {
     return new Pool(
-        status.uuid(),
-        POOL,
-        TRAITS,
-        null,
-        data(),
-        null,
-        status.geometry().blockBytes(),
-        sequence,
-        null,
-        new TreeSet<>(),
-        ClusterHealthCheck.of(status).health(),
-        EnumSet.of(
-            StorageCapability.THIN_SNAPSHOT,
-            StorageCapability.CROSS_POOL_SNAPSHOTS,
-            StorageCapability.IO_LIMITS,
-            StorageCapability.NODES),
-        RaidLayout.LINEAR,
-        PropertyValues.NONE,
-        ClusterUsableSpace.of(status).usage());
+            status.uuid(),
+            POOL,
+            TRAITS,
+            null,
+            data(),
+            null,
+            status.geometry().blockBytes(),
+            sequence,
+            null,
+            new TreeSet<>(),
+            ClusterHealthCheck.of(status).health(),
+            EnumSet.of(
+                StorageCapability.THIN_SNAPSHOT,
+                StorageCapability.CROSS_POOL_SNAPSHOTS,
+                StorageCapability.IO_LIMITS,
+                StorageCapability.NODES))
+        .withUsable(ClusterUsableSpace.of(status).usage());
   }
 
   private Volume volume(VolumeInfo volume, NbdExportNameResolver exports) {
@@ -134,16 +131,14 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
         health(volume),
         capabilities(volume),
         new RaidLayout(1, volume.options().replicas()),
-        new Volume.Attributes(
-            address(volume, exports),
-            ClusterVolumeOptions.toProperties(volume.options()),
-            null,
-            volume.uniqueBytes() < 0 ? null : volume.uniqueBytes(),
-            null,
-            VolumeTags.sequenceIn(volume.tags()).orElse(null),
-            null,
-            null,
-            holders.entries().isEmpty() ? null : holders.entries()));
+        Volume.Attributes.NONE
+            .with()
+            .address(address(volume, exports))
+            .properties(ClusterVolumeOptions.toProperties(volume.options()))
+            .exclusiveBytes(volume.uniqueBytes() < 0 ? null : volume.uniqueBytes())
+            .sequence(VolumeTags.sequenceIn(volume.tags()).orElse(null))
+            .holders(holders.entries().isEmpty() ? null : holders.entries())
+            .build());
   }
 
   private static Volume.Kind kind(VolumeInfo volume) {

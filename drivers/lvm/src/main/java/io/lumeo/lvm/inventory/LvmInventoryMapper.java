@@ -119,24 +119,24 @@ public record LvmInventoryMapper(LvmHostState state) {
     var data = VolumeUsageCalculator.data(pool, status);
     var autoExtend = selfExtension(pool, group);
     return new Pool(
-        pool.uuid(),
-        pool.name(),
-        LvmPoolTraits.thinPool(group.name()),
-        group.uuid(),
-        data == null ? new SpaceUsage(pool.sizeBytes(), 0) : data,
-        VolumeUsageCalculator.metadata(pool, status),
-        VolumeUsageCalculator.chunkBytes(pool),
-        group.sequence(),
-        autoExtend,
-        new TreeSet<>(pool.tags()),
-        LvmHealthEvaluator.ofPool(pool, status),
-        capabilities(pool, group),
-        in.volume(pool.name() + "_tdata")
-            .map(in::uncached)
-            .map(LvmExtentRequirement::layout)
-            .orElse(RaidLayout.LINEAR),
-        properties(pool, autoExtend),
-        null);
+            pool.uuid(),
+            pool.name(),
+            LvmPoolTraits.thinPool(group.name()),
+            group.uuid(),
+            data == null ? new SpaceUsage(pool.sizeBytes(), 0) : data,
+            VolumeUsageCalculator.metadata(pool, status),
+            VolumeUsageCalculator.chunkBytes(pool),
+            group.sequence(),
+            autoExtend,
+            new TreeSet<>(pool.tags()),
+            LvmHealthEvaluator.ofPool(pool, status),
+            capabilities(pool, group))
+        .withLayout(
+            in.volume(pool.name() + "_tdata")
+                .map(in::uncached)
+                .map(LvmExtentRequirement::layout)
+                .orElse(RaidLayout.LINEAR))
+        .withProperties(properties(pool, autoExtend));
   }
 
   private static PropertyValues properties(
@@ -208,13 +208,9 @@ public record LvmInventoryMapper(LvmHostState state) {
         health,
         capabilities(volume, kind, group, content, health),
         LvmExtentRequirement.layout(stored),
-        new Volume.Attributes(
-            volume.active() ? volume.path() : null,
-            PropertyValues.NONE,
-            null,
-            null,
-            null,
-            volume.sequence().orElse(null)));
+        Volume.Attributes.NONE
+            .withAddress(volume.active() ? volume.path() : null)
+            .withSequence(volume.sequence().orElse(null)));
   }
 
   /// A cache hides that the RAID behind it needs a refresh, and that it survives a missing device.

@@ -72,7 +72,8 @@ public record SnapshotOperations(
       throws IOException {
     var request =
         new SnapshotInspectionRequest(
-            snapshot.uuid(), false, List.of(), Map.of(), List.of(file), null, target);
+                snapshot.uuid(), false, List.of(), Map.of(), List.of(file), null)
+            .withDownloadTo(target);
     return copyOut(
         host, request, "%s out of %s as a download".formatted(file, snapshot.name()), progress);
   }

@@ -21,7 +21,6 @@ import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.RaidLayout;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -417,25 +416,7 @@ class AutoExtendRunTest {
       throws StorageException {
     var seen = system.inventory();
     var volume = seen.volume(uuid).orElseThrow();
-    var laid =
-        new Volume(
-            volume.uuid(),
-            volume.name(),
-            volume.pool(),
-            volume.kind(),
-            volume.sizeBytes(),
-            volume.path(),
-            volume.data(),
-            volume.origin(),
-            volume.createdAt(),
-            volume.tags(),
-            volume.active(),
-            volume.open(),
-            volume.readOnly(),
-            volume.fileSystem(),
-            volume.health(),
-            volume.capabilities(),
-            layout);
+    var laid = volume.withLayout(layout);
     var inventory =
         new Inventory(
             seen.system(), seen.takenAt(), seen.pools(), List.of(laid), List.of(), List.of());

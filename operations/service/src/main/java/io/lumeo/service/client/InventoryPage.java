@@ -80,16 +80,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Inven
           prototype.health(),
           prototype.capabilities(),
           prototype.layout(),
-          new Volume.Attributes(
-              address,
-              attributes.properties(),
-              attributes.externalOrigin(),
-              attributes.exclusiveBytes(),
-              attributes.dataPool(),
-              sequence,
-              null,
-              attributes.damage(),
-              attributes.holders()));
+          attributes.with().address(address).sequence(sequence).alias(null).build());
     }
   }
 

@@ -40,16 +40,17 @@ class InventoryPageTest {
         .to(new TreeSet<>(List.of("tag-" + number)))
         .set(Volume::attributes)
         .to(
-            new Volume.Attributes(
-                "nbd://host/" + number,
-                PropertyValues.of(PropertyTable.QUOTA, 1L),
-                "/base",
-                2L,
-                "data",
-                (long) number,
-                null,
-                List.of(new VolumeDamage(new VolumeRange(0, 512), "1")),
-                List.of(new VolumeHolder.KubernetesNode("1", "gateway"))))
+            Volume.Attributes.NONE
+                .with()
+                .address("nbd://host/" + number)
+                .properties(PropertyValues.of(PropertyTable.QUOTA, 1L))
+                .externalOrigin("/base")
+                .exclusiveBytes(2L)
+                .dataPool("data")
+                .sequence((long) number)
+                .damage(List.of(new VolumeDamage(new VolumeRange(0, 512), "1")))
+                .holders(List.of(new VolumeHolder.KubernetesNode("1", "gateway")))
+                .build())
         .build();
   }
 

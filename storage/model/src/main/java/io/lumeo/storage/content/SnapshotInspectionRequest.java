@@ -46,19 +46,7 @@ public record SnapshotInspectionRequest(
       Map<String, String> checksums,
       List<String> copyOut,
       @Nullable Path copyTo) {
-    this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, null);
-  }
-
-  /// A request with the device's own sector size.
-  public SnapshotInspectionRequest(
-      String snapshot,
-      boolean checkFileSystem,
-      List<String> sentinels,
-      Map<String, String> checksums,
-      List<String> copyOut,
-      @Nullable Path copyTo,
-      @Nullable Path downloadTo) {
-    this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, downloadTo, null, false);
+    this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, null, null, false);
   }
 
   /// A copy with the [sector size][VolumeTags#sectorSize] that the snapshot's tags record.

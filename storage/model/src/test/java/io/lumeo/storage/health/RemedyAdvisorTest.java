@@ -23,7 +23,6 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.property.AutoExtend;
 import io.lumeo.storage.property.DiscardPolicy;
 import io.lumeo.storage.property.PropertyTable;
-import io.lumeo.storage.property.PropertyValues;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -169,10 +168,7 @@ public class RemedyAdvisorTest {
   }
 
   private static Volume holdingAlone(Volume volume, long bytes) {
-    return volume.withIdentity(
-        volume.uuid(),
-        volume.name(),
-        new Volume.Attributes(null, PropertyValues.NONE, null, bytes));
+    return volume.withAttributes(Volume.Attributes.NONE.withExclusiveBytes(bytes));
   }
 
   private static List<String> adviceOn(Volume... volumes) {

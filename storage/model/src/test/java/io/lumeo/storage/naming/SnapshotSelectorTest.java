@@ -7,7 +7,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.storage.InventoryTest;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.List;
@@ -77,10 +76,7 @@ class SnapshotSelectorTest {
   }
 
   private static Volume numbered(Volume snapshot, long sequence) {
-    return snapshot.withIdentity(
-        snapshot.uuid(),
-        snapshot.name(),
-        new Volume.Attributes(null, PropertyValues.NONE, null, null, null, sequence));
+    return snapshot.withAttributes(Volume.Attributes.NONE.withSequence(sequence));
   }
 
   @Test

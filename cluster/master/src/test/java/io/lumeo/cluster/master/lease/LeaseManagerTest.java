@@ -49,6 +49,6 @@ class LeaseManagerTest {
 
   private CompletableFuture<MasterRequest.VolumeAttachment> acquire(String node, long attachment) {
     var gateway = new MasterRequest.GatewayStatus(node, node, node, 1, "");
-    return leaseManager.acquire(new MasterRequest.AcquireLease(gateway, "v", attachment));
+    return leaseManager.acquire(new MasterRequest.AcquireLease(gateway, "v", attachment, 0));
   }
 }
