@@ -201,12 +201,15 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
     }
     // Two groups of a host may have one name; only then is the uuid part of the position.
     var paths =
-        views.stream().collect(Collectors.groupingBy(VolumeView::path, Collectors.counting()));
+        views.stream()
+            .collect(Collectors.groupingBy(view -> view.identity().path(), Collectors.counting()));
     return Paginator.of(
         call,
         Paginator.filter(call, views, FILTER_FIELDS),
-        view ->
-            paths.getOrDefault(view.path(), 0L) > 1 ? view.path() + " " + view.uuid() : view.path(),
+        view -> {
+          var path = view.identity().path();
+          return paths.getOrDefault(path, 0L) > 1 ? path + " " + view.identity().uuid() : path;
+        },
         Comparator.naturalOrder());
   }
 

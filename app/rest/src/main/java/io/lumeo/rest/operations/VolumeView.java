@@ -6,8 +6,8 @@ import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.common.json.Flatten;
 import io.lumeo.common.json.JsonFields;
-import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
@@ -25,86 +25,223 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A volume or snapshot of any system.
+/// A volume or snapshot of any system. Its JSON has the fields of all groups in one object.
 ///
-/// @param storedName the name in the system's own tools
-/// @param path the display name, such as `vg0/home@monday`
-/// @param pool its pool's name
-/// @param usedBytes null if the system does not report it
-/// @param storeSizeBytes the store size of a classic snapshot; otherwise null
-/// @param origin the origin's name, or null
-/// @param originUuid the origin's UUID, even if it was deleted; or null
 /// @param tags excludes Lumeo's reserved tags
-/// @param address its NBD URI or device, or null
 /// @param properties those that differ from their defaults
-/// @param externalOrigin the file that backs unwritten blocks, or null
-/// @param exclusiveBytes the space that deleting it alone would free, as last computed; or null
-/// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
-///   the trash; null for a snapshot, or if unknown
-/// @param countedAt when those were computed, or null
-/// @param healthReason the problem, or empty
-/// @param status the worst of its health and alerts
-/// @param thresholds for a classic snapshot's store or a mounted file system; otherwise null
-/// @param isCreatedByPolicy whether a policy created it
-/// @param policy that policy's ID, or null
-/// @param holders the names of its holds
-/// @param attachedBy its holders, as `CLIENT@HOST` with remarks
-/// @param blocked the guests that were detached by force, and may not use it
-/// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
-/// @param isDivergedCopy whether it is a copy that differs from its source
-/// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
-/// @param fileSystem the `blkid` type; for an encrypted volume the inner type, if visible
-/// @param mountPoint null if it is not mounted
-/// @param mountProblem why the mount is waiting or has failed, or null
-/// @param isUnlocked null unless its host encrypts it
-/// @param isEncrypted whether its host or its clients encrypt it
 public record VolumeView(
-    String system,
-    String name,
-    String storedName,
-    String path,
-    String uuid,
-    Volume.Kind kind,
-    boolean isSnapshot,
-    String pool,
-    String poolUuid,
-    long sizeBytes,
-    @Nullable Long usedBytes,
-    @Nullable Long storeSizeBytes,
-    @Nullable String origin,
-    @Nullable String originUuid,
-    @Nullable Instant createdAt,
+    @Flatten Identity identity,
+    @Flatten Space space,
+    @Flatten Lineage lineage,
     List<String> tags,
-    @Nullable String address,
     @JsonFields(PropertyForms.Shown.class) PropertyValues properties,
-    @Nullable String externalOrigin,
-    @Nullable Long exclusiveBytes,
-    @Nullable Long snapshotsBytes,
-    @Nullable Instant countedAt,
     List<StorageCapability> capabilities,
-    HealthStatus.State health,
-    String healthReason,
-    DisplayedHealthStatus status,
-    @Nullable UsageThresholds thresholds,
-    boolean isCreatedByPolicy,
-    @Nullable String policy,
-    List<String> holders,
-    List<String> attachedBy,
-    List<String> blocked,
-    boolean isOpen,
-    boolean isReadOnly,
-    boolean isIncompleteCopy,
-    boolean isDivergedCopy,
-    @Nullable Instant backedUpAt,
-    @Nullable String fileSystem,
-    @Nullable String mountPoint,
-    List<String> mountPoints,
-    FileSystemInfo.MountState mountState,
-    @Nullable String mountProblem,
-    @Nullable Long fileSystemSizeBytes,
-    @Nullable Long fileSystemUsedBytes,
-    @Nullable Boolean isUnlocked,
-    boolean isEncrypted) {
+    @Flatten Condition condition,
+    @Flatten Protection protection,
+    @Flatten Access access,
+    @Flatten Content content) {
+
+  /// The names and the kind of a volume.
+  ///
+  /// @param storedName the name in the system's own tools
+  /// @param path the display name, such as `vg0/home@monday`
+  /// @param pool its pool's name
+  public record Identity(
+      String system,
+      String name,
+      String storedName,
+      String path,
+      String uuid,
+      Volume.Kind kind,
+      boolean isSnapshot,
+      String pool,
+      String poolUuid) {
+    static Identity of(Volume volume, VolumeNameResolver names) {
+      var inventory = names.inventory();
+      return new Identity(
+          inventory.system(),
+          volume.name(),
+          volume.storedName(),
+          names.pathWithPool(volume),
+          volume.uuid(),
+          volume.kind(),
+          volume.isSnapshot(),
+          inventory.pool(volume.pool()).map(pool -> pool.name()).orElse(volume.pool()),
+          volume.pool());
+    }
+  }
+
+  /// The size of a volume, and the space that it uses.
+  ///
+  /// @param usedBytes null if the system does not report it
+  /// @param storeSizeBytes the store size of a classic snapshot; otherwise null
+  /// @param exclusiveBytes the space that deleting it alone would free, as last computed; or null
+  /// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
+  ///   the trash; null for a snapshot, or if unknown
+  /// @param countedAt when those were computed, or null
+  public record Space(
+      long sizeBytes,
+      @Nullable Long usedBytes,
+      @Nullable Long storeSizeBytes,
+      @Nullable Long exclusiveBytes,
+      @Nullable Long snapshotsBytes,
+      @Nullable Instant countedAt) {
+    static Space of(Volume volume, @Nullable Count counted) {
+      return new Space(
+          volume.sizeBytes(),
+          used(volume.data()),
+          volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? size(volume.data()) : null,
+          counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
+          counted == null ? null : counted.snapshotsBytes(),
+          counted == null ? null : counted.countedAt());
+    }
+  }
+
+  /// When and from what a volume was created.
+  ///
+  /// @param origin the origin's name, or null
+  /// @param originUuid the origin's UUID, even if it was deleted; or null
+  /// @param externalOrigin the file that backs unwritten blocks, or null
+  public record Lineage(
+      @Nullable String origin,
+      @Nullable String originUuid,
+      @Nullable String externalOrigin,
+      @Nullable Instant createdAt) {
+    static Lineage of(Volume volume, VolumeNameResolver names) {
+      return new Lineage(
+          names
+              .anyOrigin(volume)
+              .map(origin -> VolumeTags.trashedNameIn(origin.tags()).orElse(origin.name()))
+              .or(() -> names.ownerName(volume))
+              .orElse(null),
+          volume.origin(),
+          volume.attributes().externalOrigin(),
+          volume.createdAt());
+    }
+  }
+
+  /// The health of a volume.
+  ///
+  /// @param healthReason the problem, or empty
+  /// @param status the worst of its health and alerts
+  /// @param thresholds for a classic snapshot's store or a mounted file system; otherwise null
+  public record Condition(
+      HealthStatus.State health,
+      String healthReason,
+      DisplayedHealthStatus status,
+      @Nullable UsageThresholds thresholds) {
+    static Condition of(
+        Volume volume, String system, HealthOverview statuses, RemedyCommandTarget commands) {
+      boolean isMounted = volume.fileSystem() != null && volume.fileSystem().usage() != null;
+      return new Condition(
+          volume.health().state(),
+          commands.reasonOf(volume.health()),
+          statuses.of(system, volume),
+          volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
+              ? statuses.snapshotStore()
+              : isMounted ? statuses.fileSystem() : null);
+    }
+  }
+
+  /// The part of a volume in policies, holds, copies and backups.
+  ///
+  /// @param policy the ID of the policy that created it, or null
+  /// @param holders the names of its holds
+  /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
+  /// @param isDivergedCopy whether it is a copy that differs from its source
+  /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
+  public record Protection(
+      boolean isCreatedByPolicy,
+      @Nullable String policy,
+      List<String> holders,
+      boolean isIncompleteCopy,
+      boolean isDivergedCopy,
+      @Nullable Instant backedUpAt) {
+    static Protection of(Volume volume) {
+      var facts =
+          VolumeSelection.isSubjectToRetention(volume) ? VolumeSelection.facts(volume) : null;
+      var policy = facts == null ? null : facts.owner();
+      return new Protection(
+          policy != null,
+          policy,
+          facts == null ? List.of() : List.copyOf(facts.holds()),
+          volume.isIncompleteCopy(),
+          volume.tags().contains(VolumeTags.DIVERGED),
+          VolumeTags.lastBackupIn(volume.tags()).orElse(null));
+    }
+  }
+
+  /// How clients reach a volume, and which of them do.
+  ///
+  /// @param address its NBD URI or device, or null
+  /// @param attachedBy its holders, as `CLIENT@HOST` with remarks
+  /// @param blocked the guests that were detached by force, and may not use it
+  public record Access(
+      @Nullable String address,
+      List<String> attachedBy,
+      List<String> blocked,
+      boolean isOpen,
+      boolean isReadOnly) {
+    static Access of(Volume volume) {
+      return new Access(
+          volume.attributes().address(),
+          volume.holders().stream()
+              .filter(it -> it.access() != VolumeHolder.Access.BLOCKED)
+              .map(VolumeHolder::describe)
+              .toList(),
+          volume.holders().stream()
+              .filter(it -> it.access() == VolumeHolder.Access.BLOCKED)
+              .map(VolumeHolder::name)
+              .toList(),
+          volume.open(),
+          volume.readOnly());
+    }
+  }
+
+  /// The file system and the encryption of a volume.
+  ///
+  /// @param fileSystem the `blkid` type; for an encrypted volume the inner type, if visible
+  /// @param mountPoint null if it is not mounted
+  /// @param mountProblem why the mount is waiting or has failed, or null
+  /// @param isUnlocked null unless its host encrypts it
+  /// @param isEncrypted whether its host or its clients encrypt it
+  public record Content(
+      @Nullable String fileSystem,
+      @Nullable String mountPoint,
+      List<String> mountPoints,
+      FileSystemInfo.MountState mountState,
+      @Nullable String mountProblem,
+      @Nullable Long fileSystemSizeBytes,
+      @Nullable Long fileSystemUsedBytes,
+      @Nullable Boolean isUnlocked,
+      boolean isEncrypted) {
+    static Content of(Volume volume) {
+      var found = volume.fileSystem();
+      boolean isEncryptedByClients = VolumeTags.isEncrypted(volume.tags());
+      if (found == null) {
+        return new Content(
+            null,
+            null,
+            List.of(),
+            FileSystemInfo.MountState.UNMOUNTED,
+            null,
+            null,
+            null,
+            null,
+            isEncryptedByClients);
+      }
+      return new Content(
+          found.type(),
+          found.mountPoint(),
+          found.mountPoints(),
+          found.state(),
+          found.problem(),
+          size(found.usage()),
+          used(found.usage()),
+          found.isEncrypted() ? Boolean.valueOf(!found.isLocked()) : null,
+          found.isEncrypted() || isEncryptedByClients);
+    }
+  }
 
   /// Returns a function that creates views of an inventory's volumes.
   public static Function<Volume, VolumeView> in(
@@ -114,96 +251,21 @@ public record VolumeView(
       Map<String, Count> counts) {
     var names = new VolumeNameResolver(inventory);
     return volume ->
-        of(
-            inventory,
-            volume,
-            VolumeSelection.isSubjectToRetention(volume) ? VolumeSelection.facts(volume) : null,
-            names,
-            statuses,
-            commands,
-            counts.get(volume.uuid()));
-  }
-
-  private static VolumeView of(
-      Inventory inventory,
-      Volume volume,
-      @Nullable RetentionCandidate facts,
-      VolumeNameResolver names,
-      HealthOverview statuses,
-      RemedyCommandTarget commands,
-      @Nullable Count counted) {
-    var fileSystem = volume.fileSystem();
-    var mounted = fileSystem == null ? null : fileSystem.usage();
-    boolean hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
-    var policy = facts == null ? null : facts.owner();
-    return new VolumeView(
-        inventory.system(),
-        volume.name(),
-        volume.storedName(),
-        names.pathWithPool(volume),
-        volume.uuid(),
-        volume.kind(),
-        volume.isSnapshot(),
-        inventory.pool(volume.pool()).map(pool -> pool.name()).orElse(volume.pool()),
-        volume.pool(),
-        volume.sizeBytes(),
-        used(volume.data()),
-        hasStore ? size(volume.data()) : null,
-        names
-            .anyOrigin(volume)
-            .map(origin -> VolumeTags.trashedNameIn(origin.tags()).orElse(origin.name()))
-            .or(() -> names.ownerName(volume))
-            .orElse(null),
-        volume.origin(),
-        volume.createdAt(),
-        volume.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
-        volume.attributes().address(),
-        volume.properties(),
-        volume.attributes().externalOrigin(),
-        counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
-        counted == null ? null : counted.snapshotsBytes(),
-        counted == null ? null : counted.countedAt(),
-        volume.capabilities().stream()
-            .filter(
-                capability -> !volume.isIncompleteCopy() || capability == StorageCapability.TRASH)
-            .sorted()
-            .toList(),
-        volume.health().state(),
-        commands.reasonOf(volume.health()),
-        statuses.of(inventory.system(), volume),
-        hasStore ? statuses.snapshotStore() : mounted == null ? null : statuses.fileSystem(),
-        policy != null,
-        policy,
-        facts == null ? List.of() : List.copyOf(facts.holds()),
-        volume.holders().stream()
-            .filter(it -> it.access() != VolumeHolder.Access.BLOCKED)
-            .map(VolumeHolder::describe)
-            .toList(),
-        volume.holders().stream()
-            .filter(it -> it.access() == VolumeHolder.Access.BLOCKED)
-            .map(VolumeHolder::name)
-            .toList(),
-        volume.open(),
-        volume.readOnly(),
-        volume.isIncompleteCopy(),
-        volume.tags().contains(VolumeTags.DIVERGED),
-        VolumeTags.lastBackupIn(volume.tags()).orElse(null),
-        fileSystem == null ? null : fileSystem.type(),
-        fileSystem == null ? null : fileSystem.mountPoint(),
-        fileSystem == null ? List.of() : fileSystem.mountPoints(),
-        fileSystem == null ? FileSystemInfo.MountState.UNMOUNTED : fileSystem.state(),
-        fileSystem == null ? null : fileSystem.problem(),
-        size(mounted),
-        used(mounted),
-        isUnlocked(fileSystem),
-        isUnlocked(fileSystem) != null || VolumeTags.isEncrypted(volume.tags()));
-  }
-
-  private static @Nullable Boolean isUnlocked(@Nullable FileSystemInfo fileSystem) {
-    if (fileSystem == null || !fileSystem.isEncrypted()) {
-      return null;
-    }
-    return !fileSystem.isLocked();
+        new VolumeView(
+            Identity.of(volume, names),
+            Space.of(volume, counts.get(volume.uuid())),
+            Lineage.of(volume, names),
+            volume.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
+            volume.properties(),
+            volume.capabilities().stream()
+                .filter(capability ->
+                    !volume.isIncompleteCopy() || capability == StorageCapability.TRASH)
+                .sorted()
+                .toList(),
+            Condition.of(volume, inventory.system(), statuses, commands),
+            Protection.of(volume),
+            Access.of(volume),
+            Content.of(volume));
   }
 
   private static @Nullable Long size(@Nullable SpaceUsage usage) {
