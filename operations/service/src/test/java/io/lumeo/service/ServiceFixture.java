@@ -89,6 +89,11 @@ public abstract class ServiceFixture implements UserInteraction {
     return true;
   }
 
+  /// A system that has been opened, to which a test can add pools.
+  protected InMemoryStorageSystem memory(String name) {
+    return SYSTEMS.get(directory.resolve("state").resolve(name));
+  }
+
   protected static StorageAddress at(String path) {
     return new StorageAddress("a", path);
   }

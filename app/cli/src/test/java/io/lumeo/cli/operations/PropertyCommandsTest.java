@@ -204,6 +204,14 @@ class PropertyCommandsTest {
         .contains("growth rule 'all' also applies");
   }
 
+  @Test
+  void turningGrowthOffReportsTheRuleThatTakesOver() throws IOException {
+    configure("growth: [{name: own, host: here, pool: vg/pool}, {name: all, pool: '*'}]\n");
+
+    assertThat(run("pool set here:vg/pool auto-extend=off").err())
+        .contains("growth rule 'all' also applies");
+  }
+
   /// Runs a command that may warn.
   private HostFixture.Outcome run(String command) {
     var outcome = lumeo.run(command.split(" "));

@@ -77,7 +77,7 @@ public record GrowthRuleService(ServiceContext context) {
     var rule =
         write(
             address.system(),
-            new Subject(host, "volume", volume.uuid(), path),
+            new Subject(host, "volume", volume.uuid(), path, List.of()),
             keys(threshold, step, maximumBytes),
             reason);
     return GrowthRuleView.of(rule);
@@ -110,7 +110,7 @@ public record GrowthRuleService(ServiceContext context) {
     }
   }
 
-  /// The rule that names a pool without a pattern, and applies to no other host.
+  /// The rule that names a pool without a pattern, and applies to no other pool or host.
   public static Optional<GrowthSettings> ownRule(
       Configuration configuration, Inventory inventory, Pool pool) {
     return Subject.of(inventory, pool).ownRule(configuration);
@@ -119,21 +119,29 @@ public record GrowthRuleService(ServiceContext context) {
   /// The volume or pool of a rule.
   ///
   /// @param key the key that names it in the rule
-  private record Subject(String host, String key, String uuid, String path) {
+  /// @param otherPools the paths of the host's other thin pools; empty for a volume
+  private record Subject(
+      String host, String key, String uuid, String path, List<String> otherPools) {
     static Subject of(Inventory inventory, Pool pool) {
-      return new Subject(inventory.system(), "pool", pool.uuid(), inventory.nameOf(pool));
+      var others =
+          inventory.pools().stream()
+              .filter(other -> other.isThin() && !other.uuid().equals(pool.uuid()))
+              .map(inventory::nameOf)
+              .toList();
+      return new Subject(inventory.system(), "pool", pool.uuid(), inventory.nameOf(pool), others);
     }
 
     boolean isPool() {
       return key.equals("pool");
     }
 
-    /// The rule that names it without a pattern, and applies to no other host.
+    /// The rule that names it without a pattern, and applies to no other pool or host.
     Optional<GrowthSettings> ownRule(Configuration configuration) {
       var kind = isPool() ? GrowthSettings.PoolTarget.class : GrowthSettings.VolumeTarget.class;
       return configuration.growth().stream()
           .filter(rule -> kind.isInstance(rule.target()))
           .filter(rule -> ("/" + path).endsWith("/" + rule.target().glob()))
+          .filter(rule -> otherPools.stream().noneMatch(rule.target().glob()::matchesPath))
           .filter(rule ->
               configuration.hosts().stream()
                   .map(HostSettings::name)

@@ -24,6 +24,7 @@ import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.property.AutoExtend;
 import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -65,11 +66,7 @@ record PoolGrowth(
     var wanted = values.get(AUTO_EXTEND);
     var own = ownRule();
     if (own.isEmpty() && isLeftToSystem(handle, wanted)) {
-      matchingRule()
-          .ifPresent(rule ->
-              context.warn(
-                  "growth rule '%s' also applies to this pool; edit the configuration to change that"
-                      .formatted(rule.name())));
+      warnOfSharedRule();
       return update.apply(values);
     }
     boolean isOff = wanted instanceof AutoExtend.Off;
@@ -83,6 +80,9 @@ record PoolGrowth(
         context, handle, ChangeSet.of(Change.SetProperties.ofPool(pool.uuid(), rest)));
     new GrowthRuleService(context)
         .setForPool(system, pool.uuid(), own.isPresent() ? wanted : completed(wanted));
+    if (isOff) {
+      warnOfSharedRule();
+    }
     var result = update.apply(rest).results().getFirst();
     return new ChangeSetResult(
         List.of(withRuleStep(result, values.filter(AUTO_EXTEND::equals))),
@@ -90,6 +90,17 @@ record PoolGrowth(
         List.of(),
         List.of(),
         List.of());
+  }
+
+  private void warnOfSharedRule() {
+    var others = new ArrayList<>(configuration.map(Configuration::growth).orElse(List.of()));
+    ownRule().ifPresent(others::remove);
+    new AutoExtendRuleSet(others)
+        .of(inventory, pool)
+        .ifPresent(rule ->
+            context.warn(
+                "growth rule '%s' also applies to this pool; edit the configuration to change that"
+                    .formatted(rule.name())));
   }
 
   /// A new rule takes the parts that the request omits from the setting that it replaces.
