@@ -12,6 +12,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -177,6 +178,15 @@ class RemotePoolSystemTest {
       }
       return rest.answer(request);
     };
+  }
+
+  @Test
+  void settingAPropertyAsksToRestartAServerOfThePreviousRelease() throws IOException {
+    var pool = client(alive(_ -> Optional.of(answer("{}"))));
+
+    assertThatThrownBy(() -> pool.plan(Change.SetProperties.of("v", PropertyTable.MAX_IOPS, 500L)))
+        .isInstanceOf(StorageException.Refused.class)
+        .hasMessageContainingAll("max-iops=500", "restart it");
   }
 
   @Test

@@ -170,6 +170,10 @@ public final class PoolServerClient {
     }
   }
 
+  boolean runsPreviousRelease() {
+    return server.version().startsWith("0.3.");
+  }
+
   // --- requests
 
   <T> T get(String path, Class<T> type) throws StorageException {

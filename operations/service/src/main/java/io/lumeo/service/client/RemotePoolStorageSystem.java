@@ -335,6 +335,12 @@ record RemotePoolStorageSystem(
 
   @Override
   public Plan plan(Change change) throws StorageException {
+    if (change instanceof Change.SetProperties && server.runsPreviousRelease()) {
+      // Not Unsupported, which would make "pool set" write a growth rule instead.
+      throw new StorageException.Refused(
+          "cannot set %s: the pool's server still runs Lumeo 0.3; restart it, and try again"
+              .formatted(change.properties()));
+    }
     return withSystemName(server.post(PLANS, change, Plan.class));
   }
 
