@@ -16,6 +16,11 @@ public interface NbdExportController {
   /// Returns the exports and their clients.
   List<NbdExportView> exports() throws IOException;
 
+  /// Returns those of [#exports()] that export one of these volumes, and possibly others.
+  default List<NbdExportView> exports(List<ThinVolume> among) throws IOException {
+    return exports();
+  }
+
   /// Returns a volume's export. Unlike [#exports], a server includes snapshots without clients.
   default Optional<NbdExportView> export(ThinVolume volume) throws IOException {
     return exports().stream().filter(export -> export.name().equals(volume.name())).findFirst();

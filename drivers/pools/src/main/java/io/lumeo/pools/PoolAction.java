@@ -89,14 +89,4 @@ public sealed interface PoolAction {
 
   /// Sends a dm-thin message to the pool.
   record Message(String text) implements PoolAction {}
-
-  /// The names of the volumes that it creates.
-  default List<String> newNames() {
-    return switch (this) {
-      case CreateVolume a -> List.of(a.name());
-      case Snapshots a -> a.snapshots().stream().map(Snapshot::name).toList();
-      case Clone a -> List.of(a.name());
-      default -> List.of();
-    };
-  }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.property.AutoExtend;
 import io.lumeo.storage.property.DiscardPolicy;
 import io.lumeo.storage.property.PropertyTable;
@@ -65,7 +66,7 @@ class PoolHandleTest {
   }
 
   private PoolState state() throws IOException {
-    return PoolState.read(pool, FaultInjectingPool.NOW);
+    return PoolState.read(pool, InventoryScope.ALL, FaultInjectingPool.NOW);
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.RemedyCommandTarget;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A storage system as lists and health checks read it.
@@ -51,8 +53,9 @@ public interface ObservedSystem {
   /// @throws IOException if a server has not polled the system yet
   StorageSystem reader() throws IOException;
 
-  /// Runs a query on a recent inventory, which may lack usage and mounts.
-  <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query) throws IOException;
+  /// Runs a query on a recent inventory of a scope, which may lack usage and mounts.
+  <T> T read(UserInteraction requester, InventoryScope scope, ServiceContext.SystemQuery<T> query)
+      throws IOException;
 
   /// The full inventory.
   default Inventory inventory() throws IOException {
@@ -85,8 +88,8 @@ public interface ObservedSystem {
   /// How the commands of remedies reach it from any working directory.
   RemedyCommandTarget commandTarget(StorageSystemSelector given) throws IOException;
 
-  /// The cached exclusive space of a pool's volumes.
-  ExclusiveSizeCache counts(String pool);
+  /// The cached exclusive space of some of a pool's volumes.
+  ExclusiveSizeCache counts(String pool, Predicate<String> uuids);
 
   /// Caches a pool's exclusive space for later listings.
   ///

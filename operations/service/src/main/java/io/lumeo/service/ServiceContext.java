@@ -11,8 +11,10 @@ import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,8 +65,13 @@ public interface ServiceContext {
   /// Opens a host of a configuration, without contacting it.
   ManagedHost open(Configuration configuration, HostSettings host) throws IOException;
 
-  /// Runs a query on a system and a recent inventory of it.
-  <T> T read(String system, SystemQuery<T> query) throws IOException;
+  /// Runs a query on a system and a recent inventory of a scope.
+  <T> T read(String system, InventoryScope scope, SystemQuery<T> query) throws IOException;
+
+  /// Runs a query about the object at an address.
+  default <T> T read(StorageAddress address, SystemQuery<T> query) throws IOException {
+    return read(address.system(), InventoryScope.of(address.path()), query);
+  }
 
   /// Reads a system that must be listed in a configuration, as policies require.
   VolumeNameResolver readConfigured(String system) throws IOException;

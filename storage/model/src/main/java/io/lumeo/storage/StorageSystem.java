@@ -27,6 +27,11 @@ public interface StorageSystem {
   /// own report.
   Inventory inventory() throws StorageException;
 
+  /// Reads the inventory of a scope. A driver that cannot select volumes returns all of them.
+  default Inventory inventory(InventoryScope scope) throws StorageException {
+    return scope.probesContent() ? inventory() : basicInventory();
+  }
+
   /// Whether [#inventory] is cheap enough to call for every request instead of caching it.
   default boolean isInventoryCheap() {
     return false;
@@ -55,7 +60,7 @@ public interface StorageSystem {
   ///
   /// @param volume the volume's UUID
   default boolean isInUse(String volume) throws StorageException {
-    var now = basicInventory();
+    var now = inventory(InventoryScope.of(volume));
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
   }
 

@@ -27,6 +27,7 @@ import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -160,13 +161,14 @@ public record LocalServiceContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query) throws IOException {
-    return read(locator().locate(system), query);
+  public <T> T read(String system, InventoryScope scope, SystemQuery<T> query) throws IOException {
+    return read(locator().locate(system), scope, query);
   }
 
   /// Runs a query while the system is kept open.
-  public <T> T read(ResolvedStorageSystem system, SystemQuery<T> query) throws IOException {
-    return system.read(requester, query);
+  public <T> T read(ResolvedStorageSystem system, InventoryScope scope, SystemQuery<T> query)
+      throws IOException {
+    return system.read(requester, scope, query);
   }
 
   @Override

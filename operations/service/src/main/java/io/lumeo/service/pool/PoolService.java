@@ -8,6 +8,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -29,9 +30,7 @@ public record PoolService(ServiceContext context) {
       return set(pool, wanted.properties());
     }
     return ChangeRunner.runOne(
-        context,
-        pool.system(),
-        names -> wanted.toExtension(find(names, pool.path(), Pool::isThin).uuid()));
+        context, pool, names -> wanted.toExtension(find(names, pool.path(), Pool::isThin).uuid()));
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
@@ -41,6 +40,7 @@ public record PoolService(ServiceContext context) {
     return ChangeRunner.run(
         context,
         context.openDespiteFaults(pool.system()),
+        InventoryScope.POOLS,
         names -> extension(thinPool(names, pool), data, metadata));
   }
 
@@ -52,6 +52,7 @@ public record PoolService(ServiceContext context) {
             ChangeRunner.run(
                 context,
                 handle,
+                InventoryScope.POOLS,
                 names -> {
                   var pool = thinPool(names, address);
                   warnIfReservationIsIneffective(pool, values);
@@ -61,7 +62,8 @@ public record PoolService(ServiceContext context) {
     if (!properties.has(PropertyTable.AUTO_EXTEND)) {
       return update.apply(properties);
     }
-    var names = handle.resolverFactory().apply(handle.host().system().basicInventory());
+    var names =
+        handle.resolverFactory().apply(handle.host().system().inventory(InventoryScope.POOLS));
     return new PoolGrowth(
             context,
             address.system(),
@@ -75,7 +77,8 @@ public record PoolService(ServiceContext context) {
   public ChangeSetResult sendMessage(StorageAddress pool, String message) throws IOException {
     return ChangeRunner.run(
         context,
-        pool.system(),
+        context.open(pool.system()),
+        InventoryScope.ALL,
         names -> {
           var uuid = find(names, pool.path(), Pool::isThin).uuid();
           return ChangeSet.of(new Change.SendPoolMessage(uuid, message))
@@ -89,7 +92,7 @@ public record PoolService(ServiceContext context) {
   public ChangeSetResult clearErrors(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
         context,
-        pool.system(),
+        pool,
         names -> new Change.ClearErrors(find(names, pool.path(), Pool::isThin).uuid()));
   }
 

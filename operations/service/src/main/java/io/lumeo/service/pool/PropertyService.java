@@ -53,7 +53,7 @@ public record PropertyService(ServiceContext context) {
   /// @throws StorageException if the volume does not exist, or lacks that property
   public List<PropertyView> ofVolume(VolumeLookup ref, @Nullable String name) throws IOException {
     return context.read(
-        ref.system(),
+        ref.address(),
         (_, names) -> {
           var volume = ref.resolve(names);
           var inventory = names.inventory();
@@ -75,7 +75,7 @@ public record PropertyService(ServiceContext context) {
       throws IOException {
     var configuration = context.findConfiguration(address.system());
     return context.read(
-        address.system(),
+        address,
         (_, names) -> {
           var pool = PoolService.find(names, address.path(), Pool::isThin);
           var rule =

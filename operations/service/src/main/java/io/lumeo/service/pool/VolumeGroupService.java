@@ -35,7 +35,7 @@ public record VolumeGroupService(ServiceContext context) {
     var path = address.path();
     return ChangeRunner.runOne(
         context,
-        address.system(),
+        address,
         names ->
             new Change.Maintain(
                 names.isPool(path) ? thinPool(names, path) : names.volumeOrSnapshot(path).uuid(),
@@ -63,16 +63,14 @@ public record VolumeGroupService(ServiceContext context) {
   /// Rebuilds the metadata of an inactive thin pool, after confirmation.
   public ChangeSetResult repairThinPool(StorageAddress pool) throws IOException {
     return ChangeRunner.runOne(
-        context,
-        pool.system(),
-        names -> new Change.RepairPoolMetadata(thinPool(names, pool.path())));
+        context, pool, names -> new Change.RepairPoolMetadata(thinPool(names, pool.path())));
   }
 
   private ChangeSetResult onGroup(StorageAddress group, Function<String, Change> ofUuid)
       throws IOException {
     return ChangeRunner.runOne(
         context,
-        group.system(),
+        group,
         names ->
             ofUuid.apply(names.pool(group.path(), "volume group", pool -> !pool.isThin()).uuid()));
   }

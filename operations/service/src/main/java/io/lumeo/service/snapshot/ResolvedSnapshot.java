@@ -10,6 +10,7 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -31,8 +32,19 @@ public record ResolvedSnapshot(
   /// Opens the system of an address, and finds the snapshot or volume in it. Refuses an incomplete
   /// copy, and warns of a diverged one.
   public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref) throws IOException {
+    return find(context, ref, InventoryScope.ALL);
+  }
+
+  /// Like [#find], for a caller that needs no other volume than it and its origin.
+  static ResolvedSnapshot findAlone(ServiceContext context, VolumeLookup ref) throws IOException {
+    return find(context, ref, InventoryScope.of(ref.address().path()));
+  }
+
+  private static ResolvedSnapshot find(
+      ServiceContext context, VolumeLookup ref, InventoryScope scope) throws IOException {
     var system = context.open(ref.system());
-    var names = system.resolverFactory().apply(system.host().system().inventory());
+    var names =
+        system.resolverFactory().apply(scope.probingContent().lookUp(system.host().system()));
     var found = IncompleteCopyValidator.check(ref.resolve(names));
     warnIfDiverged(context, names, found);
     return new ResolvedSnapshot(
