@@ -12,6 +12,7 @@
   <artifactId>block</artifactId>
   <description>BlockDevice: bytes at offsets. Files, memory, slices; Linux calls fenced in block.linux.</description>
   <properties>
+    <annotation.processing>full</annotation.processing>
     <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

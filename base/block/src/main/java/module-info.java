@@ -5,6 +5,8 @@ import org.jspecify.annotations.NullMarked;
 @SuppressWarnings("module") // the targets of the qualified export are compiled later
 module io.lumeo.block {
   requires transitive io.lumeo.problem;
+  requires static io.soabase.recordbuilder.core;
+  requires static transitive java.compiler;
   requires static transitive org.jspecify;
 
   exports io.lumeo.block;

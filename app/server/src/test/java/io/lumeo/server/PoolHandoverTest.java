@@ -11,6 +11,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -63,6 +64,19 @@ class PoolHandoverTest extends LumeoServerTestBase {
     }
     assertThat(command.inventory().volumes()).as("from the files again").hasSize(2);
     assertThat(directory).isDirectoryNotContaining("glob:**.wanted");
+  }
+
+  @Test
+  void aBatchDoesNotKeepToAServerThatHasStopped() throws Exception {
+    Closeable batch;
+    try (var _ = start()) {
+      batch = command.keepOpen();
+    }
+    try (batch;
+        var _ = start()) {
+      assertThatThrownBy(command::inventory).isInstanceOf(StorageException.class);
+      assertThat(command.inventory().volumes()).hasSize(2);
+    }
   }
 
   @Test

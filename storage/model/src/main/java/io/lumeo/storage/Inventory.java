@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// @param isStale whether it may lack changes that were made before it was taken
 /// @param totals null if `volumes` is complete; in the inventory of an [InventoryScope], the totals
 ///   of each pool by its UUID
+@RecordBuilder
 public record Inventory(
     String system,
     Instant takenAt,
@@ -32,7 +34,8 @@ public record Inventory(
     List<Device> devices,
     List<String> warnings,
     boolean isStale,
-    @OmitIfNull @Nullable Map<String, PoolContents> totals) {
+    @OmitIfNull @Nullable Map<String, PoolContents> totals)
+    implements InventoryRecordBuilder.With {
   /// An inventory that is complete.
   public Inventory(
       String system,
@@ -72,20 +75,11 @@ public record Inventory(
     }
     var samples = new HashMap<String, UsageSample>();
     usage.forEach(sample -> samples.put(sample.uuid(), sample));
-    return new Inventory(
-        system,
-        takenAt,
-        pools.stream().map(pool -> withUsage(pool, samples.get(pool.uuid()))).toList(),
-        volumes.stream().map(volume -> withUsage(volume, samples.get(volume.uuid()))).toList(),
-        devices,
-        warnings,
-        isStale,
-        totals);
-  }
-
-  /// Returns a copy with other volumes.
-  public Inventory withVolumes(List<Volume> volumes) {
-    return new Inventory(system, takenAt, pools, volumes, devices, warnings, isStale, totals);
+    return with()
+        .pools(pools.stream().map(pool -> withUsage(pool, samples.get(pool.uuid()))).toList())
+        .volumes(
+            volumes.stream().map(volume -> withUsage(volume, samples.get(volume.uuid()))).toList())
+        .build();
   }
 
   /// Whether it lists all volumes, instead of those of an [InventoryScope].

@@ -1,6 +1,7 @@
 package io.lumeo.block.holder;
 
 import io.lumeo.problem.SerializationProxy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +76,7 @@ public sealed interface VolumeHolder extends SerializationProxy.Source<Serialize
   ///
   /// @param address the network address from which it was made; null if it came through a local
   ///   socket or a tunnel, or from a tag
+  @RecordBuilder
   record RemoteAttachment(
       String id,
       Access access,
@@ -85,15 +87,14 @@ public sealed interface VolumeHolder extends SerializationProxy.Source<Serialize
       String gateway,
       HolderRequest request)
       implements HostAttachment {
-
     @Override
     public RemoteAttachment withAccess(Access access) {
-      return new RemoteAttachment(id, access, client, host, machine, address, gateway, request);
+      return VolumeHolderRemoteAttachmentRecordBuilder.builder(this).access(access).build();
     }
 
     @Override
     public RemoteAttachment withRequest(HolderRequest request) {
-      return new RemoteAttachment(id, access, client, host, machine, address, gateway, request);
+      return VolumeHolderRemoteAttachmentRecordBuilder.builder(this).request(request).build();
     }
   }
 

@@ -127,7 +127,12 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   protected <T> T forward(Operation<T> operation) throws StorageException {
     var server = findServer();
     if (server.isPresent()) {
-      return operation.apply(server.get());
+      try {
+        return operation.apply(server.get());
+      } catch (StorageException.Unavailable stopped) {
+        pinnedServer = Optional.empty(); // its successor may have another address or token
+        throw stopped;
+      }
     }
     try {
       return operation.apply(local);
