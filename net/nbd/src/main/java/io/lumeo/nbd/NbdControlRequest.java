@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderLifetime;
 import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.SerializedHolder;
-import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolder.Access;
 import org.jspecify.annotations.Nullable;
 

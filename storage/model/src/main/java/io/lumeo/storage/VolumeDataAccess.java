@@ -8,7 +8,6 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.plan.Change;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
