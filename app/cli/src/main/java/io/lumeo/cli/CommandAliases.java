@@ -167,6 +167,8 @@ final class CommandAliases {
         switch ((parent + " " + word).substring("lumeo ".length())) {
           case "history", "pool history" -> "'lumeo audit list' shows who changed what";
           case "backup stats" -> "'lumeo backup repository list' shows the size of repositories";
+          case "snapshot get", "snapshot set" ->
+              "'lumeo volume %s' also takes a snapshot".formatted(word);
           case "pool trim" -> "'lumeo volume trim' returns a volume's unused space to its pool";
           case "copy", "cp", "send", "snapshot send" ->
               "'lumeo snapshot copy' copies a snapshot elsewhere, 'lumeo policy add'"

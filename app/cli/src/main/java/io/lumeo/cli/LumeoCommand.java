@@ -281,6 +281,10 @@ public final class LumeoCommand {
     if (failure.getCommandLine().getCommandSpec().qualifiedName().endsWith("snapshot restore")) {
       return " (did you mean '--file %s'?)".formatted(word);
     }
+    var argument = failure.getUnmatched().getFirst();
+    if (argument.contains("=") && options(failure).contains("-O")) {
+      return " (did you mean '-O %s'?)".formatted(argument);
+    }
     return word.endsWith(".yaml") && options(failure).contains("--config")
         ? " (did you mean '--config %s'?)".formatted(word)
         : "";

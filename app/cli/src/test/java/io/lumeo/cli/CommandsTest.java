@@ -683,7 +683,7 @@ class CommandsTest {
           pool extend --data-size 1M    | 2 | cannot shrink
           pool set                      | 2 | nothing to set
           pool set --discard all        | 2 | expected one of
-          pool set --auto-extend-max 1G | 2 | requires an auto-extend step
+          pool set --auto-extend-max 1M | 2 | exceeds the auto-extend maximum
           pool set --auto-extend-step 1M --auto-extend-max 63M | 2 | exceeds the auto-extend maximum of 63 MiB
           pool set --auto-extend-step 1M --auto-extend-max 63M -n | 2 | exceeds the auto-extend maximum
           pool message frobnicate       | 2 | frobnicate
@@ -937,6 +937,10 @@ class CommandsTest {
     assertThat(completed(script, "lumeo vol")).containsExactly("volume");
     assertThat(completed(script, "lumeo snapshot ro")).containsExactly("rollback");
     assertThat(completed(script, "lumeo volume delete --y")).containsExactly("--yes");
+    assertThat(completed(script, "lumeo pool set low")).containsExactly("low-water=");
+    assertThat(completed(script, "lumeo pool set discard="))
+        .containsExactly("passdown", "nopassdown", "ignore");
+    assertThat(completed(script, "lumeo volume set photos thick=t")).containsExactly("true");
   }
 
   /// Returns the completions that bash offers for the line.
@@ -944,7 +948,7 @@ class CommandsTest {
     var press =
         """
         source "$1"
-        COMP_LINE=$2 COMP_POINT=${#2} COMP_WORDS=($2) COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+        COMP_LINE=$2 COMP_POINT=${#2} COMP_WORDS=(${2//=/ = }) COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
         "$(complete -p lumeo | sed 's/.*-F \\([^ ]*\\) .*/\\1/')" lumeo "${COMP_WORDS[-1]}"
         printf '%s\n' "${COMPREPLY[@]}"
         """;

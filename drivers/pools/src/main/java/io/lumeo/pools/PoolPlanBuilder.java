@@ -9,6 +9,8 @@ import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
 import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.util.List;
@@ -121,8 +123,10 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
       SortedSet<String> tags,
       @Nullable Long quotaBytes,
       @Nullable String uuid) {
+    var values = PropertyValues.NONE.with(PropertyTable.QUOTA, quotaBytes);
     return step(
-        "clone '%s' as '%s'".formatted(source.name(), name),
+        "clone '%s' as '%s'%s"
+            .formatted(source.name(), name, values.isEmpty() ? "" : " with " + values),
         new PoolAction.Clone(
             state.uuid(source), source.name(), name, tags, quotaBytes, id().text(), uuid),
         new PoolAction.UndoCreate(name, false, id().text()));

@@ -27,6 +27,7 @@ import io.lumeo.storage.plan.Change.Trim;
 import io.lumeo.storage.plan.DriverCapabilities;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
+import io.lumeo.storage.property.AutoExtend;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.thin.PoolMode;
@@ -323,8 +324,26 @@ final class PoolPlanner {
               new PoolAction.Quota(change.target(), volume.name(), quota),
               new PoolAction.Quota(change.target(), volume.name(), volume.quotaBytes()))
           .expect("'%s' has %s", volume.name(), wanted);
+      if (quota != null) {
+        warnOfQuota(volume, quota);
+      }
     }
     return builder.setProperties(change);
+  }
+
+  private void warnOfQuota(ThinVolume volume, long quotaBytes) {
+    var name = state.ref(volume).name();
+    long usedBytes = state.mappedBytes(volume);
+    if (volume.isSnapshot()) {
+      builder.warn(
+          "'%s' is a snapshot: the quota does not limit it, but its new clones get it"
+              .formatted(name));
+    }
+    if (usedBytes >= quotaBytes) {
+      builder.warn(
+          "'%s' already uses %s: with a quota of %s, writes to new blocks will fail"
+              .formatted(name, HumanFormat.bytes(usedBytes), HumanFormat.bytes(quotaBytes)));
+    }
   }
 
   private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageException {
@@ -461,6 +480,13 @@ final class PoolPlanner {
       builder.note("the read-only setting takes effect the next time the pool is opened");
     }
     var before = PoolProperties.of(pool.options(), blockBytes).filter(wanted::has);
+    if (before.get(PropertyTable.AUTO_EXTEND) instanceof AutoExtend.ByPercent former
+        && wanted.get(PropertyTable.AUTO_EXTEND) instanceof AutoExtend.BySize) {
+      builder.warn(
+          ("the threshold of %1$d %% no longer applies: the pool adds a fixed step only at its"
+                  + " low-water mark, or when it is almost full; to keep it, add at:%1$d%%")
+              .formatted(former.thresholdPercent()));
+    }
     return builder
         .step(
             "set %s for the pool".formatted(wanted),

@@ -27,7 +27,6 @@ import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.ThinVolume;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Converts between properties and the engine's settings.
@@ -141,26 +140,16 @@ public final class PoolProperties {
 
   private static @Nullable AutoExtendConfig autoExtension(
       AutoExtend wanted, @Nullable AutoExtendConfig now) throws StorageException {
-    long current = now == null ? AutoExtend.UNLIMITED : now.maximumBytes();
-    long maximum = Objects.requireNonNullElse(wanted.maximumBytes(), current);
-    return switch (wanted) {
-      case AutoExtend.Off _ -> null;
+    var setting = wanted.appliedTo(growth(now));
+    long maximum = setting.limitBytes().orElse(AutoExtend.UNLIMITED);
+    return switch (setting) {
+      case AutoExtend.Off _, AutoExtend.UpTo _ -> null;
       case AutoExtend.ByPercent(var threshold, var step, _) ->
           new AutoExtendConfig(new AutoExtendConfig.Proportional(threshold, step), maximum);
       case AutoExtend.BySize(var threshold, _, _) when threshold != null ->
           throw new StorageException.Unsupported(
               "by itself, a pool adds a fixed step only at its low-water mark; omit the threshold");
-      case AutoExtend.BySize(_, _, var given) when given == null && now == null ->
-          throw new InvalidArgument(
-              "an auto-extend step requires an auto-extend maximum (the size up to which the pool may grow)");
       case AutoExtend.BySize(_, var step, _) -> new AutoExtendConfig(step, maximum);
-      case AutoExtend.UpTo _ -> {
-        if (now == null) {
-          throw new InvalidArgument(
-              "an auto-extend maximum requires an auto-extend step (the amount by which the pool grows)");
-        }
-        yield new AutoExtendConfig(now.step(), maximum);
-      }
     };
   }
 }

@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -198,13 +197,7 @@ class PoolHandleTest {
   }
 
   @Test
-  void autoExtendNeedsAStepAndAMaximum() throws IOException {
-    for (var incomplete :
-        List.<ThrowingCallable>of(() -> extension(MIB, null), () -> extension(null, 64 * MIB))) {
-      assertThatThrownBy(incomplete)
-          .isInstanceOf(StorageException.InvalidArgument.class)
-          .hasMessageContaining("requires an auto-extend");
-    }
+  void autoExtendKeepsWhatARequestOmits() throws IOException {
     extension(MIB, 64 * MIB);
     assertThat(extension(2 * MIB, null).autoExtendMaximumBytes()).isEqualTo(64 * MIB);
     assertThat(extension(null, 32 * MIB).autoExtendStepBytes()).isEqualTo(2 * MIB);

@@ -6,6 +6,8 @@ import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.PoolRow;
@@ -147,7 +149,12 @@ final class PoolCommands {
       description = "Show the properties of a pool, and the source of each value.")
   void get(
       @Mixin StorageSystemOptions options,
-      @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL) @Nullable String pool,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "POOL",
+              completionCandidates = PropertyArguments.PoolNames.class,
+              description = POOL)
+          @Nullable String pool,
       @Parameters(
               arity = "0..1",
               paramLabel = "PROPERTY",
@@ -156,10 +163,21 @@ final class PoolCommands {
           @Nullable String property)
       throws IOException {
     boolean omitsPool = property == null && pool != null && PropertyTable.find(pool).isPresent();
-    PropertyArguments.print(
-        session.printer(options),
-        new PropertyService(session.context(options))
-            .ofPool(address(omitsPool ? null : pool), omitsPool ? pool : property));
+    try {
+      PropertyArguments.print(
+          session.printer(options),
+          new PropertyService(session.context(options))
+              .ofPool(address(omitsPool ? null : pool), omitsPool ? pool : property));
+    } catch (StorageException.NotFound e) {
+      if (pool == null || property != null || omitsPool) {
+        throw e;
+      }
+      var names = PropertyTable.of(Property.Scope.POOL).stream().map(Property::name).toList();
+      var similar = SpellingSuggester.suggest(pool, names).orElseThrow(() -> e);
+      throw new StorageException.NotFound(
+          "'%s' is neither a pool nor a property (did you mean '%s'?)"
+              .formatted(HumanFormat.sanitize(pool), similar));
+    }
   }
 
   @Command(
@@ -171,7 +189,12 @@ final class PoolCommands {
       })
   int set(
       @Mixin CliChangeOptions options,
-      @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL) @Nullable String pool,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "POOL",
+              completionCandidates = PropertyArguments.PoolAssignments.class,
+              description = POOL)
+          @Nullable String pool,
       @Parameters(
               arity = "0..*",
               paramLabel = "PROPERTY=VALUE",
@@ -182,7 +205,11 @@ final class PoolCommands {
       @Mixin AutoExtendOptions autoExtend)
       throws IOException {
     var all = new ArrayList<>(Objects.requireNonNullElse(assignments, List.<String>of()));
-    boolean omitsPool = pool != null && pool.matches("[\\w-]+=.*");
+    boolean lacksEqualsSign = !all.isEmpty() && !all.getFirst().contains("=");
+    boolean omitsPool =
+        pool != null
+            && (PropertyArguments.isAssignment(pool)
+                || (lacksEqualsSign && PropertyTable.find(pool).isPresent()));
     if (omitsPool) {
       all.addFirst(pool);
     }

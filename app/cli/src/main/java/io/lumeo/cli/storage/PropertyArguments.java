@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Reads, completes and prints the properties of `volume` and `pool` commands.
@@ -21,7 +22,11 @@ public final class PropertyArguments {
           Column.text("PROPERTY", PropertyView::name),
           Column.text("VALUE", PropertyView::text),
           Column.text("SOURCE", PropertyArguments::source),
-          Column.<PropertyView>text("DESCRIPTION", row -> row.definition().description()).ifWide());
+          Column.<PropertyView>text("DESCRIPTION", row -> row.definition().description()).ifWide(),
+          Column.<PropertyView>text("VALID VALUES", row -> row.definition().syntax()).ifWide());
+
+  /// A comma before the next assignment. Other commas belong to a value.
+  private static final Pattern SEPARATOR = Pattern.compile(",(?=[\\w-]+=)");
 
   private PropertyArguments() {}
 
@@ -33,8 +38,12 @@ public final class PropertyArguments {
       Property.Scope scope, List<String> assignments, PropertyValues aliases)
       throws StorageException.InvalidArgument {
     var values = aliases;
-    for (var assignment : assignments) {
+    for (var assignment : assignments.stream().flatMap(SEPARATOR::splitAsStream).toList()) {
       var parts = assignment.split("=", 2);
+      if (scope == Property.Scope.VOLUME && parts[0].equals(PropertyTable.AUTO_EXTEND.name())) {
+        throw new StorageException.InvalidArgument(
+            "auto-extend is a property of pools; for a volume, use 'lumeo volume set VOLUME --auto-extend'");
+      }
       var property = PropertyTable.named(parts[0], PropertyTable.of(scope));
       if (parts.length == 1) {
         throw new StorageException.InvalidArgument(
@@ -48,6 +57,11 @@ public final class PropertyArguments {
     }
     values.check();
     return values;
+  }
+
+  /// Whether an argument in the place of a volume or pool is `PROPERTY=VALUE`.
+  static boolean isAssignment(String argument) {
+    return argument.matches("[\\w-]+=.*");
   }
 
   static void print(ResultPrinter printer, List<PropertyView> properties) throws IOException {

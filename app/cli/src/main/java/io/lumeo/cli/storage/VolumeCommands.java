@@ -441,6 +441,11 @@ final class VolumeCommands {
               description = "Reason for an auto-extend change, for the configuration history.")
           String reason)
       throws IOException {
+    if (PropertyArguments.isAssignment(address.toString())) {
+      throw new StorageException.InvalidArgument(
+          "the volume is missing; write 'lumeo volume set VOLUME %s'"
+              .formatted(HumanFormat.sanitize(address.toString())));
+    }
     var values =
         properties.values(
             Objects.requireNonNullElse(assignments, List.of()),

@@ -144,6 +144,72 @@ class PropertyCommandsTest {
   }
 
   @Test
+  void misplacedArgumentsAreRecognized() {
+    var pool = " --dir " + directory.resolve("demo");
+    lumeo.fails(3, "did you mean 'discard'?", "pool get dicard" + pool);
+    lumeo.fails(2, "write discard=VALUE", "pool set discard ignore" + pool);
+    lumeo.fails(2, "the volume is missing", "volume set quota=5G" + pool);
+    lumeo.fails(2, "volume set VOLUME --auto-extend", "volume set demo:v auto-extend=on");
+    lumeo.fails(2, "did you mean '-O quota=4M'?", "volume create demo:w 8M quota=4M");
+    lumeo.fails(2, "'lumeo volume get' also takes a snapshot", "snapshot get demo:v@s");
+    lumeo.ok("volume create demo:w 8M");
+    lumeo.ok("snapshot create demo:v n10");
+    lumeo.fails(3, "did you mean demo:v@n10?", "snapshot delete demo:w@n10");
+  }
+
+  @Test
+  void commasSeparateAssignments() {
+    lumeo.ok("volume set demo:v quota=4M,max-iops=500");
+    assertThat(lumeo.ok("volume get demo:v -o wide"))
+        .containsPattern("quota +4M .* a size, or none")
+        .containsPattern("max-iops +500");
+    assertThat(lumeo.ok("pool set demo: auto-extend=at:70%,max:1T,discard=ignore"))
+        .contains("auto-extend=at:70%,step:20%,max:1T discard=ignore");
+  }
+
+  @Test
+  void aCloneOfASnapshotKeepsTheQuotaOfItsVolume() {
+    lumeo.ok("volume set demo:v quota=4M");
+    lumeo.ok("snapshot create demo:v s");
+    assertThat(lumeo.run("volume", "clone", "demo:v@s", "c", "-n").out()).contains("with quota=4M");
+    lumeo.ok("volume clone demo:v@s c");
+    lumeo.ok("volume clone demo:v@s free -O quota=none");
+    assertThat(run("volume set demo:v@s quota=2M").out()).contains("its new clones get it");
+    lumeo.ok("volume clone demo:v@s small");
+
+    assertThat(lumeo.ok("volume get demo:c quota")).contains("4M");
+    assertThat(lumeo.ok("volume get demo:free quota")).contains("none");
+    assertThat(lumeo.ok("volume get demo:small quota")).contains("2M");
+  }
+
+  @Test
+  void aQuotaBelowTheUsageCausesAWarning() throws IOException {
+    var image = Files.writeString(directory.resolve("image.raw"), "x".repeat(2 << 20));
+    run("volume import demo:full " + image);
+    assertThat(run("volume set demo:full quota=4M").out()).doesNotContain("warning");
+    assertThat(run("volume set demo:full quota=1M").out())
+        .contains("warning: 'full' already uses 2 MiB");
+  }
+
+  @Test
+  void aPartialChangeOfGrowthReportsTheCompleteSetting() throws IOException {
+    assertThat(lumeo.ok("pool set demo: --auto-extend-max 50G"))
+        .contains("auto-extend=at:80%,step:20%,max:50G");
+    assertThat(lumeo.ok("pool set demo: auto-extend=at:70%")).contains("at:70%,step:20%,max:50G");
+    assertThat(lumeo.ok("pool set demo: auto-extend=max:60G")).contains("at:70%,step:20%,max:60G");
+    assertThat(Files.readAllLines(directory.resolve("audit.jsonl")).getLast())
+        .contains("at:70%,step:20%,max:60G");
+    assertThat(run("pool set demo: --auto-extend-step 100M").out())
+        .contains("auto-extend=step:100M,max:60G", "the threshold of 70 % no longer applies");
+
+    for (var request : List.of("step:1G", "max:none")) {
+      assertThat(run("pool set here:vg/pool auto-extend=" + request).out())
+          .contains("at:80%,step:1G,max:none");
+      assertThat(growthOf("here:vg/pool")).contains("at:80%,step:1G,max:none");
+    }
+  }
+
+  @Test
   void theOnlyPoolMayBeOmitted() {
     var pool = " --dir " + directory.resolve("demo");
     lumeo.ok("pool set commit-period=5 discard=ignore" + pool);

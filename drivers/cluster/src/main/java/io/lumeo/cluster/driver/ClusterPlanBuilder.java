@@ -30,7 +30,6 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   private final long sequence;
   private final List<ClusterVolumeChange> batch = new ArrayList<>();
   private final SortedMap<String, Long> sizesBefore = new TreeMap<>();
-  private final List<String> warnings = new ArrayList<>();
   private final Map<String, VolumeInfo> known = new HashMap<>();
 
   /// @param sequence the masters' sequence number when the plan was made
@@ -134,11 +133,6 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     return step(title);
   }
 
-  /// Unlike a note, a warning is also shown after the change.
-  void warn(String warning) {
-    warnings.add(warning);
-  }
-
   /// Returns a deterministic UUID for a volume that this plan creates.
   String newVolumeUuid(String name) {
     var uuid =
@@ -165,10 +159,6 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   Plan plan(String system, Change change, String pool) {
-    var plan = build(system, change, pool, sequence).plan();
-    for (var warning : warnings) {
-      plan = plan.withWarning(warning);
-    }
-    return plan;
+    return build(system, change, pool, sequence).plan();
   }
 }

@@ -67,7 +67,8 @@ record PoolGrowth(
     var own = ownRule();
     if (own.isEmpty() && isLeftToSystem(handle, wanted)) {
       warnOfSharedRule();
-      return update.apply(values);
+      return update.apply(
+          values.with(AUTO_EXTEND, wanted.appliedTo(pool.properties().get(AUTO_EXTEND))));
     }
     boolean isOff = wanted instanceof AutoExtend.Off;
     boolean isDelegated =
@@ -78,15 +79,16 @@ record PoolGrowth(
     }
     ChangeRunner.check(
         context, handle, ChangeSet.of(Change.SetProperties.ofPool(pool.uuid(), rest)));
+    var setting = asRule(wanted, own);
     new GrowthRuleService(context)
-        .setForPool(system, pool.uuid(), own.isPresent() ? wanted : completed(wanted));
+        .setForPool(system, pool.uuid(), own.isPresent() ? wanted : setting);
     if (isOff) {
       warnOfSharedRule();
     }
     var result = update.apply(rest).results().getFirst();
     return new ChangeSetResult(
-        List.of(withRuleStep(result, values.filter(AUTO_EXTEND::equals))),
-        "set " + values,
+        List.of(withRuleStep(result, PropertyValues.of(AUTO_EXTEND, setting))),
+        "set " + values.with(AUTO_EXTEND, setting),
         List.of(),
         List.of(),
         List.of());
@@ -103,17 +105,16 @@ record PoolGrowth(
                     .formatted(rule.name())));
   }
 
-  /// A new rule takes the parts that the request omits from the setting that it replaces.
-  private AutoExtend completed(AutoExtend wanted) {
-    var current = pool.properties().get(AUTO_EXTEND);
-    var maximum = wanted.maximumBytes() == null ? current.maximumBytes() : wanted.maximumBytes();
-    return switch (wanted instanceof AutoExtend.UpTo ? current : wanted) {
-      case AutoExtend.ByPercent(var threshold, var step, _) ->
-          new AutoExtend.ByPercent(threshold, step, maximum);
-      case AutoExtend.BySize(var threshold, var step, _) ->
-          new AutoExtend.BySize(threshold, step, maximum);
-      case AutoExtend.Off _, AutoExtend.UpTo _ -> wanted;
-    };
+  /// The complete setting of the rule after a request. A rule always has a threshold.
+  private AutoExtend asRule(AutoExtend wanted, Optional<GrowthSettings> own) {
+    var setting =
+        wanted.appliedTo(own.map(PoolGrowth::toSetting).orElse(pool.properties().get(AUTO_EXTEND)));
+    return setting instanceof AutoExtend.BySize(var at, var step, var maximum) && at == null
+        ? new AutoExtend.BySize(
+            own.map(GrowthSettings::thresholdPercent).orElse(AutoExtend.DEFAULT_THRESHOLD_PERCENT),
+            step,
+            maximum)
+        : setting;
   }
 
   /// Shows the edit as the first step of the system's plan, which may have no others.

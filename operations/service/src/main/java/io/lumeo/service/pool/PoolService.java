@@ -57,7 +57,7 @@ public record PoolService(ServiceContext context) {
                   var pool = thinPool(names, address);
                   warnIfReservationIsIneffective(pool, values);
                   return ChangeSet.of(Change.SetProperties.ofPool(pool.uuid(), values))
-                      .withSummary("set " + properties);
+                      .withSummary("set " + values);
                 });
     if (!properties.has(PropertyTable.AUTO_EXTEND)) {
       return update.apply(properties);

@@ -105,7 +105,8 @@ public record ProvisioningService(ServiceContext context) {
     } else {
       tags.addAll(blankTagOf(source));
       volumes.createClone(
-          new CloneSpec(address(source.uuid()), wanted.name(), true, tags, wanted.properties()));
+          new CloneSpec(address(source.uuid()), wanted.name(), true, tags, wanted.properties()),
+          false);
     }
     var created =
         list().stream()

@@ -20,6 +20,7 @@ import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
@@ -80,8 +81,14 @@ public record VolumeService(ServiceContext context) {
         });
   }
 
-  /// Creates a writable clone.
+  /// Creates a writable clone. The clone of a snapshot without a quota gets that of the snapshot's
+  /// volume.
   public ChangeSetResult createClone(CloneSpec wanted) throws IOException {
+    return createClone(wanted, true);
+  }
+
+  /// @param keepsVolumeQuota false to ignore the quota of a snapshot's volume
+  ChangeSetResult createClone(CloneSpec wanted, boolean keepsVolumeQuota) throws IOException {
     VolumeTags.checkNoSettings(wanted.tags());
     return change(
         VolumeLookup.any(wanted.origin()),
@@ -91,17 +98,27 @@ public record VolumeService(ServiceContext context) {
                 "%s is a copy that differs from its source snapshot"
                     .formatted(names.address(source)));
           }
+          var kept = keepsVolumeQuota ? quotaOfVolume(names, source) : PropertyValues.NONE;
           var change =
               new Change.CreateClone(
                   source.uuid(),
                   wanted.name(),
                   wanted.active(),
                   new TreeSet<>(wanted.tags()),
-                  VolumeSettings.of(wanted.properties()),
+                  VolumeSettings.of(kept.with(wanted.properties())),
                   null);
           return ChangeSet.of(change)
               .withSummary("'%s' is a clone of '%s'".formatted(wanted.name(), source.name()));
         });
+  }
+
+  /// A snapshot records the other properties that clones keep.
+  private static PropertyValues quotaOfVolume(VolumeNameResolver names, Volume source) {
+    return names
+        .anyOrigin(source)
+        .filter(_ -> source.isSnapshot() && source.properties().isDefault(PropertyTable.QUOTA))
+        .map(volume -> volume.properties().filter(PropertyTable.QUOTA::equals).withoutDefaults())
+        .orElse(PropertyValues.NONE);
   }
 
   /// Renames a volume.

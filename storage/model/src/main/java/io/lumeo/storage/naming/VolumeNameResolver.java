@@ -448,7 +448,7 @@ public final class VolumeNameResolver {
         others.contains(name)
             ? Optional.of(new StorageAddress(name, ""))
             : SpellingSuggester.suggest(path.substring(path.lastIndexOf('@') + 1), known.toList())
-                .map(similar -> new StorageAddress(system, similar));
+                .map(similar -> suggestedAddress(path, similar));
     var hint =
         suggestion
             .map(address -> "did you mean %s?".formatted(address.quoted()))
@@ -456,6 +456,19 @@ public final class VolumeNameResolver {
     return new StorageException.NotFound(
         "%s %s does not exist on %s; %s"
             .formatted(noun, HumanFormat.sanitize(name), systemName(), hint));
+  }
+
+  /// For `VOLUME@SNAPSHOT`, the suggestion names the volume too, which may be another one.
+  private StorageAddress suggestedAddress(String path, String similar) {
+    int at = path.lastIndexOf('@');
+    var snapshots =
+        inventory.volumes().stream()
+            .filter(it -> at >= 0 && it.isSnapshot() && !isTrashed(it) && hasName(it, similar))
+            .toList();
+    return preferred(snapshots, it -> belongsTo(it, path.substring(0, at))).stream()
+        .findFirst()
+        .map(this::address)
+        .orElseGet(() -> new StorageAddress(system, similar));
   }
 
   private String listingHint(String noun, List<String> others) {

@@ -62,6 +62,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     final List<Plan.Step> descriptions = new ArrayList<>();
     final List<String> expected = new ArrayList<>();
     final List<String> notes = new ArrayList<>();
+    final List<String> warnings = new ArrayList<>();
     final SortedSet<String> volumes = new TreeSet<>();
   }
 
@@ -197,6 +198,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     return self();
   }
 
+  /// Unlike a note, a warning is also shown after the change.
+  public final void warn(String warning) {
+    content.warnings.add(warning);
+  }
+
   /// The uuids of [#addVolume], sorted.
   public final List<String> volumes() {
     return List.copyOf(content.volumes);
@@ -218,7 +224,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
             List.copyOf(content.preconditions),
             List.copyOf(content.descriptions),
             List.copyOf(content.expected),
-            List.copyOf(content.notes));
+            List.copyOf(content.notes),
+            List.copyOf(content.warnings));
     return new ExecutablePlan<>(plan, content.volumes, content.steps);
   }
 

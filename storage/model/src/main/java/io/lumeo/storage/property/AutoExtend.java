@@ -56,6 +56,22 @@ public sealed interface AutoExtend {
     return Optional.ofNullable(maximumBytes()).filter(bytes -> bytes != UNLIMITED);
   }
 
+  /// The setting that results if this request replaces `current`. An omitted maximum is kept. A
+  /// maximum alone keeps the rest, or starts growth with the defaults.
+  default AutoExtend appliedTo(AutoExtend current) {
+    long maximum =
+        Objects.requireNonNullElse(
+            maximumBytes(), Objects.requireNonNullElse(current.maximumBytes(), UNLIMITED));
+    return switch (this instanceof UpTo ? current : this) {
+      case ByPercent(var at, var step, _) -> new ByPercent(at, step, maximum);
+      case BySize(var at, var step, _) -> new BySize(at, step, maximum);
+      case Off _, UpTo _ ->
+          this instanceof Off
+              ? this
+              : new ByPercent(DEFAULT_THRESHOLD_PERCENT, DEFAULT_STEP_PERCENT, maximum);
+    };
+  }
+
   /// The setting with which a pool follows a rule; [Off] for null.
   static AutoExtend of(Pool.@Nullable AutoExtendRule rule) {
     return rule == null
@@ -93,6 +109,10 @@ public sealed interface AutoExtend {
     }
     var at = Optional.ofNullable(parts.get("at")).map(AutoExtend::percent);
     var step = parts.getOrDefault("step", DEFAULT_STEP_PERCENT + "%");
+    if (step.matches("[1-9][0-9]{0,2}")) {
+      throw new IllegalArgumentException(
+          "the step has no unit; write step:%1$s%% or step:%1$sG".formatted(step));
+    }
     var maximum =
         Optional.ofNullable(parts.get("max"))
             .map(size -> size.equals("none") ? UNLIMITED : UnitFormat.parseSizeArgument(size))

@@ -42,7 +42,7 @@ public sealed interface FormerPropertyChange extends SerializationProxy<Change> 
       implements FormerPropertyChange {
     @Override
     public Change resolve() {
-      return SetProperties.ofVolume(volume, PropertyForms.read(options));
+      return SetProperties.ofVolume(volume, PropertyForms.read(Property.Scope.VOLUME, options));
     }
   }
 

@@ -24,6 +24,7 @@ import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.problem.SerializationProxy;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.naming.VolumeGrant;
+import io.lumeo.storage.property.Property.Scope;
 import io.lumeo.storage.property.PropertySchemas.PoolPropertyValues;
 import io.lumeo.storage.property.PropertySchemas.VolumePropertyValues;
 import java.util.List;
@@ -106,7 +107,7 @@ public final class PropertyForms {
 
     @Override
     public PropertyValues resolve() {
-      return merge(quota(quotaBytes).with(read(options)), properties);
+      return merge(Scope.VOLUME, quota(quotaBytes).with(read(Scope.VOLUME, options)), properties);
     }
   }
 
@@ -159,7 +160,8 @@ public final class PropertyForms {
     public PropertyValues resolve() {
       var limits = Objects.requireNonNullElse(ioLimits, new IoLimitEdit(null, null));
       return merge(
-          read(options)
+          Scope.VOLUME,
+          read(Scope.VOLUME, options)
               .with(QUOTA, quotaBytes)
               .with(MAX_IOPS, limits.maxIops)
               .with(MAX_BANDWIDTH, limits.maxBytesPerSecond),
@@ -266,6 +268,7 @@ public final class PropertyForms {
     @Override
     public PropertyValues resolve() {
       return merge(
+          Scope.POOL,
           read(discards == null ? null : Map.of(DISCARD.name(), discards))
               .with(LOW_WATER, lowWaterBytes)
               .with(ZERO_NEW_BLOCKS, zeroNewBlocks)
@@ -320,8 +323,16 @@ public final class PropertyForms {
 
   /// Reads values without checking their ranges, which the plan of a change does.
   static PropertyValues read(@Nullable Map<String, ?> json) {
+    return read(PropertyTable.all(), json);
+  }
+
+  static PropertyValues read(Scope scope, @Nullable Map<String, ?> json) {
+    return read(PropertyTable.of(scope), json);
+  }
+
+  private static PropertyValues read(List<Property<?>> known, @Nullable Map<String, ?> json) {
     try {
-      return json == null ? PropertyValues.NONE : PropertyValues.read(PropertyTable.all(), json);
+      return json == null ? PropertyValues.NONE : PropertyValues.read(known, json);
     } catch (StorageException.InvalidArgument e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
@@ -332,8 +343,9 @@ public final class PropertyForms {
         .with(MAX_BANDWIDTH, limits.maxBytesPerSecond());
   }
 
-  private static PropertyValues merge(PropertyValues fields, @Nullable Map<String, Object> json) {
-    var values = read(json);
+  private static PropertyValues merge(
+      Scope scope, PropertyValues fields, @Nullable Map<String, Object> json) {
+    var values = read(scope, json);
     var twice = fields.filter(values::has).properties();
     if (!twice.isEmpty()) {
       throw new IllegalArgumentException(

@@ -25,7 +25,8 @@ class PropertiesPageTest {
 
       The source of a value is `default`, `local` if it differs from the default, `inherited` if a snapshot has it from its volume, or `configuration`.
       *Kept by* lists what gives the value to a new volume or pool: a clone of the volume, a [migration](../how-to/migration.md), or the restore of a
-      [backup](../how-to/backups.md). The value is copied, and does not follow later changes. The snapshots of a Lumeo pool have no properties, so their clones start with the defaults.
+      [backup](../how-to/backups.md). The value is copied, and does not follow later changes. A snapshot in a Lumeo pool has no quota unless you set one for its clones, so
+      `volume clone` gives its clone the current quota of the snapshot's volume. `snapshot restore` and the container plugins do not.
 
       ## Volumes
 
@@ -39,7 +40,7 @@ class PropertiesPageTest {
       | --- | --- |
       | `at:80%%` | the usage that triggers an extension; 80 %% if omitted, except that a Lumeo pool then adds a fixed step at its `low-water` mark |
       | `step:20%%`, `step:10G` | the increment, relative to the current size or fixed; 20 %% if omitted |
-      | `max:1T`, `max:none` | the size limit; unchanged if omitted. Alone, it changes only the limit |
+      | `max:1T`, `max:none` | the size limit; unchanged if omitted. Alone, it changes only the limit, or turns growth on with the defaults |
 
       The pool follows the setting by itself if it can, without an agent: a Lumeo pool any setting except a fixed step with `at`, and LVM a step in percent, without enforcing
       a maximum. For other settings, and for a Ceph pool with a quota, `pool set` writes a [growth rule](../how-to/agent.md) to the configuration, and the agent extends the pool. If a rule already names the pool,

@@ -10,6 +10,7 @@ import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,14 @@ class PropertyFormsTest {
     assertThat(change.target()).isEqualTo("x");
     assertThat(change.properties()).hasToString(values);
     assertThat(change.properties().properties()).allMatch(it -> it.scope() == change.scope());
+  }
+
+  @Test
+  void anUnknownNameListsOnlyThePropertiesOfItsScope() {
+    var update = new PropertyForms.VolumeUpdate(null, null, null, Map.of("limit", "1G"));
+    assertThatThrownBy(update::resolve)
+        .hasMessageContaining("quota")
+        .hasMessageNotContaining("discard");
   }
 
   /// A new command must be able to create a volume through a server that has not been restarted.

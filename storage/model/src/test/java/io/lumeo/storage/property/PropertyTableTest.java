@@ -92,7 +92,8 @@ class PropertyTableTest {
       delimiter = '|',
       textBlock =
           """
-          VOLUME | qouta         | 1G            | expected one of: quota, max-iops
+          VOLUME | qouta         | 1G            | did you mean 'quota'?
+          VOLUME | limit         | 1G            | expected one of: quota, max-iops
           VOLUME | max_iops      | 500           | did you mean 'max-iops'?
           VOLUME | discard       | ignore        | a property of pools
           VOLUME | quota         | 100           | write 100M or 100G
@@ -104,7 +105,7 @@ class PropertyTableTest {
           POOL   | read-only     | maybe         | true or false
           POOL   | commit-period | 6m            | from 1s to 300s
           POOL   | auto-extend   | at:100%       | out of range
-          POOL   | auto-extend   | step:20       | has no unit
+          POOL   | auto-extend   | step:20       | write step:20% or step:20G
           POOL   | auto-extend   | at:70%,at:80% | expected off, on
           POOL   | auto-extend   | at:70%,       | expected off, on
           """)
