@@ -1,6 +1,10 @@
 package io.lumeo.cli;
 
 import io.lumeo.common.json.JsonRecordMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,30 +20,6 @@ import picocli.CommandLine.Spec;
           + " completion fish | source'."
     })
 final class CompletionCommand implements Runnable {
-  /// Picocli's function expects `PROPERTY=VALUE` as one word.
-  private static final String ASSIGNMENTS =
-      """
-
-      # Bash splits PROPERTY=VALUE into three words, and replaces only the value.
-      function _complete_NAME_assignment() {
-        local line=${COMP_LINE:0:$COMP_POINT}
-        local word=${line##*[[:space:]]}
-        if [[ $word == [a-z]*=* && ${COMP_WORDS[COMP_CWORD]} != "$word" ]]; then
-          local -a COMP_WORDS
-          read -ra COMP_WORDS <<< "$line"
-          local COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
-          _complete_NAME
-          COMPREPLY=("${COMPREPLY[@]#*=}")
-          [[ -n ${COMPREPLY[*]} ]] || COMPREPLY=()
-        else
-          _complete_NAME
-          [[ ${#COMPREPLY[@]} != 1 || ${COMPREPLY[0]} != *= ]] || compopt -o nospace 2> /dev/null
-        fi
-        return 0
-      }
-      [ -z "$BASH_VERSION" ] || complete -F _complete_NAME_assignment -o default NAME
-      """;
-
   private final CliConsole console;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -72,10 +52,18 @@ final class CompletionCommand implements Runnable {
     console.print(
         switch (shell) {
           // The bash script starts with the set-up that zsh needs.
-          case BASH, ZSH ->
-              AutoComplete.bash(lumeo.name(), lumeo.commandLine())
-                  + ASSIGNMENTS.replace("NAME", lumeo.name());
+          case BASH, ZSH -> AutoComplete.bash(lumeo.name(), lumeo.commandLine()) + assignments();
           case FISH -> FishCompletionGenerator.of(lumeo);
         });
+  }
+
+  /// Wraps picocli's function, which expects `PROPERTY=VALUE` as one argument.
+  private static String assignments() {
+    try (var file =
+        Objects.requireNonNull(CompletionCommand.class.getResourceAsStream("assignments.bash"))) {
+      return new String(file.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
