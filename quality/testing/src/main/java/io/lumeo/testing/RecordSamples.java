@@ -14,6 +14,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +45,7 @@ public final class RecordSamples {
           Map.entry(Integer.class, List.of(7)),
           Map.entry(long.class, List.of(1L << 40)),
           Map.entry(Long.class, List.of(1L << 40)),
+          Map.entry(BigInteger.class, List.of(BigInteger.ONE.shiftLeft(63))),
           Map.entry(double.class, List.of(0.5)),
           Map.entry(Double.class, List.of(0.5)),
           Map.entry(Instant.class, List.of(Instant.parse("2026-03-01T12:00:00.5Z"))),
