@@ -43,7 +43,8 @@ public record NbdControlRequest(
     DECLINE
   }
 
-  /// An attachment as its client describes it. The server adds the rest of its [VolumeHolder].
+  /// An attachment as its client describes it. The server adds the rest of its
+  /// [io.lumeo.block.holder.VolumeHolder].
   ///
   /// @param lifetime null unless the client runs on the server's host
   public record RequestedHolder(

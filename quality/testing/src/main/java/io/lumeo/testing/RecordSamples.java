@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.property.DiscardPolicy;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
@@ -59,8 +58,7 @@ public final class RecordSamples {
                   PropertyValues.of(PropertyTable.QUOTA, 1L << 40)
                       .with(PropertyTable.MAX_IOPS, 500L)
                       .with(PropertyTable.REPLICAS, 2L),
-                  PropertyValues.of(PropertyTable.QUOTA, 0L)
-                      .with(PropertyTable.DISCARD, DiscardPolicy.IGNORE))),
+                  PropertyValues.of(PropertyTable.QUOTA, 0L))),
           Map.entry(Path.class, List.of(Path.of("/a/b"))));
 
   /// The records being generated, tracked to prevent infinite recursion.

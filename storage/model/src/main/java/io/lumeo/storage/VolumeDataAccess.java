@@ -65,7 +65,7 @@ public interface VolumeDataAccess {
   ///
   /// @param volume its UUID
   /// @param extents ascending, disjoint and aligned to 512 bytes
-  /// @param writable allowed only for a volume created by [Change.BeginCopy]
+  /// @param writable allowed only for a volume created by [io.lumeo.storage.plan.Change.BeginCopy]
   /// @throws StorageException.Refused if write access is requested for any other volume
   VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
       throws StorageException;

@@ -127,7 +127,7 @@ public record AttachmentRecordFile(Path directory) {
         write(fields);
       }
       return state.isPresent();
-    } catch (InvalidJsonException | StorageException.Damaged _) {
+    } catch (InvalidJsonException | StorageException.Damaged unreadable) {
       return false; // its device must still be released
     }
   }

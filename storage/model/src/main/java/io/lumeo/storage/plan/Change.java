@@ -305,7 +305,8 @@ public sealed interface Change {
       return new SetProperties(Property.Scope.POOL, pool, properties);
     }
 
-    /// It requires no capability: [PropertyTable] says which systems support each property.
+    /// It requires no capability: [io.lumeo.storage.property.PropertyTable] says which systems
+    /// support each property.
     @Override
     public ChangeDescriptor descriptor() {
       return isOfPool()
@@ -369,8 +370,8 @@ public sealed interface Change {
     }
   }
 
-  /// Resets a pool's [error counts][Pool#ioErrors], and forgets where the disk has failed. Data
-  /// that is known to be lost or wrong stays damaged.
+  /// Resets a pool's [error counts][io.lumeo.storage.Pool#ioErrors], and forgets where the disk has
+  /// failed. Data that is known to be lost or wrong stays damaged.
   record ClearErrors(String pool) implements Change {
     @Override
     public ChangeDescriptor descriptor() {
