@@ -134,7 +134,9 @@ class PoolHealthIT {
         server.poll();
         var system = server.api.list("/systems").getFirst().get("name");
         server.api.ask(
-            "PATCH", "/systems/%s/pools/pool".formatted(system), "{\"reserveSpace\": true}");
+            "PATCH",
+            "/systems/%s/pools/pool".formatted(system),
+            "{\"properties\": {\"reserve-space\": true}}");
         assertThat(server.pool().reserveSpace()).isTrue();
         assertThat(allocatedMib()).isEqualTo(48);
 
