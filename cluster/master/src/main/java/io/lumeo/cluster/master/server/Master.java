@@ -48,9 +48,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster master. As the leader, it handles requests through a
-/// [io.lumeo.cluster.master.leader..java]. As a follower, it redirects clients to the leader and
-/// serves only queries that accept stale metadata.
+/// A cluster master. As the leader, it handles requests through a `ClusterActiveLeader`. As a
+/// follower, it redirects clients to the leader and serves only queries that accept stale metadata.
 ///
 /// Confined to its event loop unless noted otherwise.
 public final class Master implements RpcHandler, CertificateAuthorizer {
