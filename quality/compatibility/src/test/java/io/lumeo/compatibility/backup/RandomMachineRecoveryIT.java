@@ -55,7 +55,7 @@ class RandomMachineRecoveryIT {
           Volume.readOnly Volume.fileSystem Volume.health Volume.capabilities Volume.layout
           Attributes.address Attributes.properties Attributes.exclusiveBytes Attributes.dataPool Attributes.sequence Attributes.alias
           Pool.name Pool.traits Pool.parent Pool.unitBytes Pool.tags Pool.health Pool.capabilities Pool.layout Pool.usable
-          Inventory.system Inventory.isStale
+          Inventory.system Inventory.isStale Inventory.totals
           Configuration.hosts Configuration.repositories Configuration.policies Configuration.trash Configuration.scrub
           Configuration.growth Configuration.overProvisioning Configuration.trim Configuration.monitors Configuration.alerts
           Configuration.channels Configuration.reports Configuration.metrics Configuration.server Configuration.file
