@@ -187,7 +187,7 @@ class DockerPluginIT {
     assertThat(create("bad", "from=nothing").stderr()).contains("nothing does not exist");
     assertThat(create("bad", "from=vol0", "size=1M").stderr()).contains("omit 'size'");
     assertThat(create("bad", "max-bandwidth=fast").stderr())
-        .contains("invalid option 'max-bandwidth'");
+        .contains("invalid max-bandwidth: 'fast' is not a size");
     assertThat(create("bad", "fs=ntfs").stderr()).contains("use ext4 or xfs");
     assertThat(create("bad", "tpyo=1").stderr()).contains("tpyo");
     assertThat(create("vol0").stderr()).contains("already exists");
