@@ -26,5 +26,5 @@ export function named(object: string): string {
 }
 
 export function titleOf(task: Task, t: Messages): string {
-  return [actionName(task.verb, t), named(task.object)].filter(Boolean).join(': ');
+  return [actionName(task.verb, t), named(task.object)].filter(Boolean).join(t.marks.colon);
 }

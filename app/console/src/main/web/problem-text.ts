@@ -1,6 +1,8 @@
 import type { ProblemView } from './api/model.ts';
 import type { Language } from './settings.ts';
+import { en } from './messages/en.ts';
 import { problemsZh, termsZh } from './messages/problems-zh.ts';
+import { zh } from './messages/zh.ts';
 
 const TERMS = new Set(['term', 'group', 'resource']);
 
@@ -22,5 +24,5 @@ export function titleOf({ code, arguments: values, title }: ProblemView, languag
 /** The title and the remedy in one line. */
 export function lineOf(problem: ProblemView, language: Language): string {
   const remedies = problem.remedies.map(({ text, command }) => translated(problem.code, 'remedy', { ...problem.arguments, command }, language) ?? text);
-  return [titleOf(problem, language), ...remedies].join(language === 'zh-CN' ? '；' : '; ');
+  return [titleOf(problem, language), ...remedies].join((language === 'zh-CN' ? zh : en).marks.semicolon);
 }

@@ -18,7 +18,7 @@ function sentences(words: object, place = ''): [string, string][] {
 // That none is missing the compiler knows.
 test('every sentence is in Chinese, and tells the same things', () => {
   const chinese = new Map(sentences(zh));
-  const english = sentences(en);
+  const english = sentences(en).filter(([place]) => !place.startsWith('marks.'));
   expect(english.length).toBeGreaterThan(250);
   for (const [place, sentence] of english) {
     const translated = chinese.get(place) ?? '';

@@ -37,7 +37,7 @@ export function Busiest({ system, pool }: { system: string; pool: string }) {
     { key: 'latency', title: t.io.latency, show: (row) => (row.stall === null ? latency(row.latency) : t.io.stalled(latency(row.stall))), isNumber: true },
     { key: 'throttled', title: t.io.throttled, show: (row) => (row.throttledRatio ? percent(row.throttledRatio, 1) : '–'), isNumber: true, isExtra: true },
   ];
-  const ofJobs: Column<Row>[] = [{ key: 'name', title: t.name, show: (row) => `${t.io.jobTypes[row.name] ?? row.name}: ${row.detail}` }, ...rates];
+  const ofJobs: Column<Row>[] = [{ key: 'name', title: t.name, show: (row) => `${t.io.jobTypes[row.name] ?? row.name}${t.marks.colon}${row.detail}` }, ...rates];
   const pageOf = ({ uuid }: Row): string => to(snapshots?.some((each) => each.uuid === uuid) ? 'snapshots' : 'volumes', system, uuid);
   return (
     <Section title={t.io.busiest}>

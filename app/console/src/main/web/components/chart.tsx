@@ -68,7 +68,7 @@ export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', heig
   ];
   return (
     <figure className="charted">
-      <div className="chart" ref={box} role="img" aria-label={parts.filter(Boolean).join(': ')} />
+      <div className="chart" ref={box} role="img" aria-label={parts.filter(Boolean).join(t.marks.colon)} />
       {(end || limit || hasLegend) && (
         <figcaption>
           {lines.map((line) => (

@@ -18,11 +18,12 @@ interface OpenerProps extends ButtonProps {
 
 /** A button that opens a dialog. It is hidden from viewers unless `needs` allows that role. */
 export function Opener({ label, of, style, needs = 'operator', dialog }: OpenerProps) {
+  const { t } = useMessages();
   const [isOpen, setOpen] = useState(false);
   return (
     useSession().may(needs) && (
       <>
-        <button type="button" className={style} aria-label={of && `${label}: ${of}`} onClick={() => setOpen(true)}>
+        <button type="button" className={style} aria-label={of && `${label}${t.marks.colon}${of}`} onClick={() => setOpen(true)}>
           {label}
         </button>
         {isOpen && dialog(() => setOpen(false))}

@@ -41,7 +41,7 @@ function WhenFull({ forecast }: { forecast: Forecast }) {
           fullTo === null ? '?' : day(fullTo, language),
         );
   const pace = growth > 0 ? t.pools.growsDaily(bytes(growth)) : growth < 0 ? t.pools.shrinksDaily(bytes(-growth)) : '';
-  return [when, pace, forecast.isAverted ? t.pools.averted : ''].filter(Boolean).join(' ');
+  return [when, pace, forecast.isAverted ? t.pools.averted : ''].filter(Boolean).join(t.marks.afterSentence);
 }
 
 const DAY_MILLIS = 86_400_000;

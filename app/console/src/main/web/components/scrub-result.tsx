@@ -1,5 +1,6 @@
 import type { Schemas, Task } from '../api/model.ts';
 import { bytes } from '../format.ts';
+import type { Messages } from '../messages/index.ts';
 import { useMessages } from '../messages/index.ts';
 
 type Report = Schemas['ScrubReport'];
@@ -12,9 +13,9 @@ export function scrubOf({ verb, result }: Task): Report | null {
   return verb === 'pool.scrub' ? (result as Report | null) : null;
 }
 
-function describe(ranges: Schemas['VolumeRange'][]): string {
+function describe(ranges: Schemas['VolumeRange'][], t: Messages): string {
   const shown = ranges.slice(0, MAX_RANGES).map(({ offset, lengthBytes }) => `${offset}–${offset + lengthBytes - 1}`);
-  return shown.join(', ') + (ranges.length > MAX_RANGES ? ', …' : '');
+  return (ranges.length > MAX_RANGES ? [...shown, '…'] : shown).join(t.marks.list);
 }
 
 export function ScrubResult({ report }: { report: Report }) {
@@ -23,7 +24,7 @@ export function ScrubResult({ report }: { report: Report }) {
   const lines = [
     t.scrub.coverage(bytes(report.coveredBytes), bytes(report.uncoveredBytes)),
     affected.length === 0 ? t.scrub.clean : t.scrub.affected(String(affected.length)),
-    ...affected.slice(0, MAX_VOLUMES).map(({ name, damaged, repaired }) => (damaged.length > 0 ? t.scrub.damaged(name, describe(damaged)) : t.scrub.repaired(name, describe(repaired)))),
+    ...affected.slice(0, MAX_VOLUMES).map(({ name, damaged, repaired }) => (damaged.length > 0 ? t.scrub.damaged(name, describe(damaged, t)) : t.scrub.repaired(name, describe(repaired, t)))),
     ...report.modified.map((name) => t.scrub.modified(name)),
     ...report.damagedBackups.map((name) => t.scrub.damagedBackup(name)),
   ];

@@ -53,7 +53,7 @@ export function Table<T>(props: TableProps<T>) {
         <div className="filter">
           <input
             type="search"
-            aria-label={`${t.filter}: ${props.label}`}
+            aria-label={`${t.filter}${t.marks.colon}${props.label}`}
             placeholder={t.filter}
             value={wanted}
             onChange={(event) => setWanted(event.target.value)}

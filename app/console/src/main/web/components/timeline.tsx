@@ -40,7 +40,7 @@ export function Timeline({ snapshots }: { snapshots: Located<Volume>[] }) {
                   key={each.uuid}
                   href={pageOf(each)}
                   style={{ left: place(timeOf(each)) }}
-                  aria-label={`${each.name}, ${moment(timeOf(each), language)}`}
+                  aria-label={`${each.name}${t.marks.comma}${moment(timeOf(each), language)}`}
                   title={`${each.name}\n${moment(timeOf(each), language)}`}
                 >
                   {''}

@@ -83,11 +83,12 @@ export function Bar({
   thresholds?: Thresholds | null | undefined;
   isSmall?: boolean;
 }) {
-  const text = shares.map((share) => `${share.label} ${bytes(share.value)}`).join(', ');
+  const { t } = useMessages();
+  const text = shares.map((share) => `${share.label} ${bytes(share.value)}`).join(t.marks.comma);
   const level = levelOf((shares[0]?.value ?? 0) / whole, thresholds);
   return (
     <div className={['bar', isSmall && 'small', level].filter(Boolean).join(' ')}>
-      <div className="track" role="img" aria-label={`${label}: ${text} / ${bytes(whole)}`}>
+      <div className="track" role="img" aria-label={`${label}${t.marks.colon}${text} / ${bytes(whole)}`}>
         {shares.map((share) => (
           <span
             key={share.kind}
@@ -158,7 +159,7 @@ export function Command({ text }: { text: string }) {
       <code>{text}</code>
       {/* The clipboard API is unavailable over plain HTTP to a remote host. */}
       {'clipboard' in navigator && (
-        <button type="button" onClick={() => void copy()} aria-label={`${t.copy}: ${text}`}>
+        <button type="button" onClick={() => void copy()} aria-label={`${t.copy}${t.marks.colon}${text}`}>
           {isCopied ? t.copied : t.copy}
         </button>
       )}

@@ -1,6 +1,9 @@
 const days = (count: number): string => (count === 1 ? '1 day' : `${count} days`);
 
 export const en = {
+  // The punctuation between texts
+  marks: { colon: ': ', comma: ', ', semicolon: '; ', list: ', ', ordinal: '. ', afterSentence: ' ', aside: (text: string): string => ` (${text})` },
+
   // Common
   loading: 'Loading…',
   working: 'Working…',

@@ -3,6 +3,8 @@ import type { Messages } from './index.ts';
 const days = (count: number): string => `${count} 天`;
 
 export const zh: Messages = {
+  marks: { colon: '：', comma: '，', semicolon: '；', list: '、', ordinal: '．', afterSentence: '', aside: (text) => `（${text}）` },
+
   loading: '正在加载…',
   working: '正在处理…',
   skip: '跳到页面内容',

@@ -193,7 +193,7 @@ function SilenceLine({ silence }: { silence: Silence }) {
   const { may } = useSession();
   const end = (): Promise<void> => change('DELETE', to('silences', silence.id)).then(() => refresh('/alerts', '/silences', '/overview'));
   return (
-    <Line title={silence.comment} about={`${silence.matchers.join(', ')} · ${silence.author}`}>
+    <Line title={silence.comment} about={`${silence.matchers.join(t.marks.list)} · ${silence.author}`}>
       <span>
         {t.alerts.until} <Time at={silence.until} />
       </span>

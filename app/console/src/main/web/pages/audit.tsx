@@ -36,7 +36,7 @@ export function AuditPage() {
           </State>{' '}
           {verdict.problem ? verdict.problem : t.audit.validAbout(count(verdict.entries, language))}
           {verdict.withoutOutcome.length > 0 &&
-            ` ${t.audit.withoutOutcome(verdict.withoutOutcome.map((line) => line.sequence).join(', '))}`}
+            t.marks.afterSentence + t.audit.withoutOutcome(verdict.withoutOutcome.map((line) => line.sequence).join(t.marks.list))}
         </p>
       )}
       <div className="filter">
@@ -120,11 +120,12 @@ function Record({ record }: { record: AuditRecord }) {
 }
 
 function Values({ title, of }: { title: string; of: Record<string, string> }) {
+  const { t } = useMessages();
   const entries = Object.entries(of);
   return entries.length === 0 ? null : (
     <div>
       <h3>{title}</h3>
-      <pre>{entries.map(([name, value]) => `${name}: ${value}`).join('\n')}</pre>
+      <pre>{entries.map(([name, value]) => `${name}${t.marks.colon}${value}`).join('\n')}</pre>
     </div>
   );
 }

@@ -53,7 +53,7 @@ export function PolicyBackups({ policy: { id, backups } }: { policy: Policy }) {
           <Fact name={t.backups.retention}>
             <ul>
               {RULES.filter((rule) => destination.retention[rule]).map((rule) => (
-                <li key={rule}>{`${t.policies.buckets[rule]}: ${destination.retention[rule]}`}</li>
+                <li key={rule}>{`${t.policies.buckets[rule]}${t.marks.colon}${destination.retention[rule]}`}</li>
               ))}
             </ul>
             <Opener label={t.backups.changeRetention} of={destination.repository} dialog={(onClose) => <ChangeRetention policy={id} destination={destination} onClose={onClose} />} />
@@ -69,7 +69,7 @@ function BackupFacts({ volumes, destinations }: { volumes: Covered[]; destinatio
   const times = volumes.flatMap(({ backedUpAt }) => backedUpAt ?? []).toSorted();
   const missing = volumes.filter(({ backedUpAt }) => !backedUpAt);
   const late = destinations.flatMap((destination) => destination.volumes.filter(({ overdue }) => overdue));
-  const failures = [...new Set(destinations.flatMap(({ repository, problems }) => problems.map((problem) => `${repository}: ${problem}`)))];
+  const failures = [...new Set(destinations.flatMap(({ repository, problems }) => problems.map((problem) => `${repository}${t.marks.colon}${problem}`)))];
   return (
     <>
       <Fact name={t.state}>

@@ -44,7 +44,7 @@ function RepositoryLine({ repository: { name, address, policies, problem, list }
         <strong>
           <Link href={to('backups', name)}>{name}</Link>
         </strong>
-        <p>{`${address} · ${policies.length > 0 ? t.backups.usedBy(policies.join(', ')) : t.backups.noPolicy}`}</p>
+        <p>{`${address} · ${policies.length > 0 ? t.backups.usedBy(policies.join(t.marks.list)) : t.backups.noPolicy}`}</p>
         {list && <Usage repository={name} />}
         {problem && <Failure problem={problem} />}
       </div>
@@ -91,7 +91,7 @@ function Coverage({ histories }: { histories: History[] }) {
       show: ({ backedUpAt }) => (backedUpAt ? <Time at={backedUpAt} /> : <State tone="warning">{t.backups.notBackedUp}</State>),
       by: ({ backedUpAt }) => backedUpAt ?? '',
     },
-    { key: 'repositories', title: t.backups.repositories, show: (volume) => [...new Set(of(volume).map(({ repository }) => repository))].join(', '), isExtra: true },
+    { key: 'repositories', title: t.backups.repositories, show: (volume) => [...new Set(of(volume).map(({ repository }) => repository))].join(t.marks.list), isExtra: true },
     { key: 'verification', title: t.backups.verification, show: (volume) => of(volume).length > 0 && <Summary backups={of(volume)} />, isExtra: true },
   ];
   return (
@@ -189,7 +189,7 @@ function BackupTable({ label, backups }: { label: string; backups: Stored[] }) {
   const actions = (backup: Stored) => (
     <span className="row-actions">
       {may('administrator') && (
-        <Link href={to('backups', backup.repository, backup.shortId)} aria-label={`${t.browser.browse}: ${backup.name}`}>
+        <Link href={to('backups', backup.repository, backup.shortId)} aria-label={`${t.browser.browse}${t.marks.colon}${backup.name}`}>
           {t.browser.browse}
         </Link>
       )}
@@ -206,7 +206,7 @@ function BackupTable({ label, backups }: { label: string; backups: Stored[] }) {
     { key: 'verification', title: t.backups.verification, show: (backup) => <Verification backup={backup} /> },
     ...(may('operator') ? [{ key: 'actions', title: t.backups.actions, show: actions }] : []),
   ];
-  return <Table label={`${t.pages.backups}: ${label}`} columns={columns} rows={backups} id={backupPath} text={({ name, id, takenAt }) => `${name} ${id} ${takenAt}`} sortedBy="time" isDescending isPart />;
+  return <Table label={`${t.pages.backups}${t.marks.colon}${label}`} columns={columns} rows={backups} id={backupPath} text={({ name, id, takenAt }) => `${name} ${id} ${takenAt}`} sortedBy="time" isDescending isPart />;
 }
 
 function Verification({ backup: { verification } }: { backup: Backup }) {

@@ -27,7 +27,7 @@ export function ConfigurationPart() {
       <Section title={t.settings.history}>
         <Lines of={versions} empty={<Empty title={t.settings.noHistory} />}>
           {(version) => (
-            <Line key={version.number} title={`${version.number}. ${version.comment ?? '–'}`} about={version.author}>
+            <Line key={version.number} title={`${version.number}${t.marks.ordinal}${version.comment ?? '–'}`} about={version.author}>
               <Time at={version.at} />
               <Opener label={t.settings.difference} of={String(version.number)} dialog={(onClose) => <Version version={version} latest={latest} onClose={onClose} />} />
             </Line>

@@ -103,7 +103,7 @@ function EffectLine({ effect: { action, immediateBytes, eventualBytes, firstWrit
     firstWriteBytes !== 0 && t.costs.whenWritten(difference(firstWriteBytes)),
   ];
   return (
-    <Line title={t.costs.actions[action]} about={refusal === null ? sentences.filter(Boolean).join(' ') : refusal}>
+    <Line title={t.costs.actions[action]} about={refusal === null ? sentences.filter(Boolean).join(t.marks.afterSentence) : refusal}>
       <strong>{refusal === null ? difference(eventualBytes) : t.costs.refused}</strong>
     </Line>
   );

@@ -55,7 +55,7 @@ function Directory({ source, page, place }: { source: string; page: string; plac
     const label = type === 'file' ? t.recovery.download : t.browser.archive;
     return (
       (type === 'file' || type === 'directory') && (
-        <a href={`/api/v1${source}/content${query(name)}`} download aria-label={`${label}: ${name}`}>
+        <a href={`/api/v1${source}/content${query(name)}`} download aria-label={`${label}${t.marks.colon}${name}`}>
           {label}
         </a>
       )

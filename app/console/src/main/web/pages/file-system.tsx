@@ -29,8 +29,8 @@ export function FileSystemSection({ volume }: { volume: Located<Volume> }) {
       <Section title={t.volumes.fileSystem}>
         {used !== null && whole !== null && <Filled title={volume.fileSystem ?? ''} used={used} whole={whole} thresholds={volume.thresholds} />}
         <Facts>
-          <Fact name={t.mounts.mountedOn}>{volume.mountPoints.join(', ') || t.none}</Fact>
-          <Fact name={t.state}>{[t.mounts.states[mountState], volume.mountProblem].filter(Boolean).join(': ')}</Fact>
+          <Fact name={t.mounts.mountedOn}>{volume.mountPoints.join(t.marks.list) || t.none}</Fact>
+          <Fact name={t.state}>{[t.mounts.states[mountState], volume.mountProblem].filter(Boolean).join(t.marks.colon)}</Fact>
           {!volume.isSnapshot && (
             <Fact name={t.mounts.growth}>
               {rule ? t.mounts.rule(rule.step, rule.threshold, rule.maximumBytes === null ? t.none : bytes(rule.maximumBytes)) : t.none}

@@ -82,7 +82,7 @@ export function Files({ system, prefix }: { system: string; prefix: string }) {
                 <Line key={id} title={nameOf(path)} about={bytes(sizeBytes)}>
                   <Time at={modifiedAt} />
                   {may('administrator') && (
-                    <a href={`/api/v1${at(system, 'files', id, 'download')}`} download aria-label={`${t.objects.download}: ${nameOf(path)}`}>
+                    <a href={`/api/v1${at(system, 'files', id, 'download')}`} download aria-label={`${t.objects.download}${t.marks.colon}${nameOf(path)}`}>
                       {t.objects.download}
                     </a>
                   )}
@@ -140,7 +140,7 @@ export function AccessKeys({ system }: { system: string }) {
       )}
       <Lines of={keys} empty={<Empty title={t.objects.noKeys} />}>
         {({ id, name, role, prefixes, expiresAt, suspended }) => (
-          <Line key={id} title={name} about={[id, t.roles[role], prefixes.length > 0 ? t.settings.onlyFor(prefixes.join(', ')) : t.objects.allBuckets].join(' · ')}>
+          <Line key={id} title={name} about={[id, t.roles[role], prefixes.length > 0 ? t.settings.onlyFor(prefixes.join(t.marks.list)) : t.objects.allBuckets].join(' · ')}>
             {suspended && (
               <>
                 <State tone="warning">{t.objects.suspended}</State>

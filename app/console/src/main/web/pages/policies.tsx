@@ -189,7 +189,7 @@ function Edited({ policy }: { policy: Policy }) {
           </Fact>
           {policy.classicSnapshots && (
             <Fact name={t.policies.classic.title}>
-              {t.policies.classic.cost(policy.classicSnapshots.volumes.join(', '), policy.classicSnapshots.kept, policy.classicSnapshots.writes)}
+              {t.policies.classic.cost(policy.classicSnapshots.volumes.join(t.marks.list), policy.classicSnapshots.kept, policy.classicSnapshots.writes)}
             </Fact>
           )}
           {policy.copies.length > 0 && (
@@ -322,7 +322,7 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
         {kept.map((snapshot) => (
           <li key={snapshot.at}>
             <strong>{clock(snapshot.at, language, zone)}</strong>{' '}
-            <span lang="en">{snapshot.reasons.join(', ')}</span>
+            <span lang="en">{snapshot.reasons.join(t.marks.list)}</span>
             {snapshot.until && ` · ${t.policies.until(moment(snapshot.until, language, zone))}`}
           </li>
         ))}

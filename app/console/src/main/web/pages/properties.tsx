@@ -35,7 +35,7 @@ export function PropertiesSection({ name, path }: Of) {
           {properties.map((each) => (
             <Fact key={each.name} name={each.name}>
               <span>{each.text || t.none}</span>
-              <p className="hint">{`${describe(each.definition)} · ${t.properties.sources[each.source]}${each.rule ? ` (${each.rule})` : ''}`}</p>
+              <p className="hint">{`${describe(each.definition)} · ${t.properties.sources[each.source]}${each.rule ? t.marks.aside(each.rule) : ''}`}</p>
             </Fact>
           ))}
         </Facts>
@@ -77,7 +77,7 @@ interface FieldsProps {
 
 /** A field for each property that the user may set. The server's dry run validates the text. */
 export function PropertyFields({ of, values, onChange }: FieldsProps) {
-  const { language } = useMessages();
+  const { t, language } = useMessages();
   const describe = useDescription();
   const session = useSession();
   return of
@@ -91,7 +91,7 @@ export function PropertyFields({ of, values, onChange }: FieldsProps) {
       return choices.length > 0 ? (
         <Choice key={name} {...field} hint={name} of={choices.map((each): [string, string] => [each, each])} />
       ) : (
-        <TextField key={name} {...field} hint={language === 'en' ? `${name}: ${syntax}` : name} placeholder={defaultText} />
+        <TextField key={name} {...field} hint={language === 'en' ? `${name}${t.marks.colon}${syntax}` : name} placeholder={defaultText} />
       );
     });
 }

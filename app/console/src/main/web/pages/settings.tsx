@@ -147,7 +147,7 @@ function Tokens() {
       )}
       <Lines of={tokens} empty={<Empty title={t.settings.noTokens} about={t.settings.noTokensNext} />}>
         {({ id, name, role, scopes, lastUsedAt, expiresAt }) => (
-          <Line key={id} title={name} about={t.roles[role] + (scopes.length > 0 ? ` · ${t.settings.onlyFor(scopes.join(', '))}` : '')}>
+          <Line key={id} title={name} about={t.roles[role] + (scopes.length > 0 ? ` · ${t.settings.onlyFor(scopes.join(t.marks.list))}` : '')}>
             <span>
               {t.settings.lastUsed} <Time at={lastUsedAt} none={t.never} />
             </span>

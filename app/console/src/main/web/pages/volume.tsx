@@ -79,7 +79,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       {canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
       {capabilities.includes('trim') && simple('trim', t.actions.trim)}
       {[...new Set(volume.attachedBy)].map((client) => {
-        const action = `${t.volumes.forceDetach} (${client})`;
+        const action = t.volumes.forceDetach + t.marks.aside(client);
         return (
           <Opener
             key={client}
@@ -89,7 +89,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
         );
       })}
       {[...new Set(volume.blocked)].map((client) => {
-        const action = `${t.volumes.unblock} (${client})`;
+        const action = t.volumes.unblock + t.marks.aside(client);
         return <Opener key={client} label={action} dialog={(onClose) => <Simple volume={volume} verb="unblock" query={{ client }} action={action} onClose={onClose} />} />;
       })}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
@@ -223,7 +223,7 @@ function Access({ volume, system }: Of & { system: System }) {
             <Command text={commandOn(system, `lumeo volume change-key ${address} --key-file OLD --new-key-file NEW`)} />
           </Fact>
         )}
-        {served && <Fact name={t.volumes.clients}>{served.clients.join(', ') || t.none}</Fact>}
+        {served && <Fact name={t.volumes.clients}>{served.clients.join(t.marks.list) || t.none}</Fact>}
       </Facts>
       {served && <LiveIo path={at(system.name, 'exports', served.name)} onWritten={reload} />}
     </Section>
@@ -248,8 +248,8 @@ function About({ volume }: Of) {
             {[volume.isUnlocked !== false && volume.fileSystem, volume.mountPoint, encryption].filter(Boolean).join(' · ')}
           </Fact>
         )}
-        {volume.attachedBy.length > 0 && <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(', ')}</Fact>}
-        {volume.blocked.length > 0 && <Fact name={t.volumes.blocked}>{volume.blocked.join(', ')}</Fact>}
+        {volume.attachedBy.length > 0 && <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(t.marks.list)}</Fact>}
+        {volume.blocked.length > 0 && <Fact name={t.volumes.blocked}>{volume.blocked.join(t.marks.list)}</Fact>}
         {volume.isEncrypted && <Fact name={t.volumes.encryption}>LUKS</Fact>}
         <Fact name={t.created}>
           <Time at={volume.createdAt} />

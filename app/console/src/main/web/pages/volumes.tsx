@@ -83,7 +83,7 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     {
       key: 'name',
       title: t.name,
-      show: (each) => (kindOf(each) === each.kind ? nameOf(each) : `${nameOf(each)} (${t.held[kindOf(each)]})`),
+      show: (each) => (kindOf(each) === each.kind ? nameOf(each) : nameOf(each) + t.marks.aside(t.held[kindOf(each)] ?? kindOf(each))),
       by: (each) => each.name,
     },
     isSnapshots && { key: 'origin', title: t.origin, show: (each) => each.origin ?? '–', by: (each) => each.origin ?? '', isExtra: true },
@@ -100,7 +100,7 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     volumes.some((each) => each.mountPoint) && {
       key: 'mount',
       title: t.mounts.mountedOn,
-      show: ({ mountPoint, mountState }) => mountPoint && (mountState === 'read-write' ? mountPoint : `${mountPoint} (${t.mounts.states[mountState]})`),
+      show: ({ mountPoint, mountState }) => mountPoint && (mountState === 'read-write' ? mountPoint : mountPoint + t.marks.aside(t.mounts.states[mountState])),
       by: (each) => each.mountPoint ?? '',
       isExtra: true,
     },

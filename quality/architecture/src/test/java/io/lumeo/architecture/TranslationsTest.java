@@ -13,10 +13,18 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /// Verifies that translated pages show the same commands and output as the English pages, which are
-/// executed.
+/// executed, and that their text has Chinese punctuation.
 class TranslationsTest {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```.*?^```$");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ ");
+
+  /// Code, link targets, markup and numbers, whose punctuation is not that of the language.
+  private static final Pattern NOT_PROSE =
+      Pattern.compile(
+          "`[^`]*`|(?<=])\\([^)\\s]*\\)|(?s:<!--.*?-->)|<[a-z/][^>]*>|https?://[!-~]+|!\\[|&\\w+;"
+              + "|\\d[,:](?=\\d)|(?m:^\\|[-: |]+\\|$|^ *\\d+\\. )");
+
+  private static final Pattern HALF_WIDTH = Pattern.compile("[,:;?!()\"]|\\.(\\s|$|\\p{IsHan})");
 
   @Test
   void aTranslatedPageHasTheCommandsOfTheEnglishOne() throws IOException {
@@ -29,6 +37,16 @@ class TranslationsTest {
       assertThat(HEADING.matcher(translated).results().count())
           .as("headings of %s", page.getKey())
           .isEqualTo(HEADING.matcher(english).results().count());
+    }
+  }
+
+  @Test
+  void chineseTextHasFullWidthPunctuation() throws IOException {
+    var pages = new ArrayList<>(pages().keySet());
+    pages.add(ProductionCode.ROOT.resolve("docs/zh-CN/README.md"));
+    for (var page : pages) {
+      var prose = NOT_PROSE.matcher(withoutBlocks(page)).replaceAll("_");
+      assertThat(prose.lines().filter(HALF_WIDTH.asPredicate())).as("%s", page).isEmpty();
     }
   }
 
