@@ -259,7 +259,11 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
                 .of()
                 .withInstruction("add it with '{command} NAME ADDRESS'"));
       }
-      all.add(Map.of("name", name));
+      var entry = Map.of("name", name);
+      all.add(
+          requested.backupRetention().isEmpty()
+              ? entry
+              : withRetention(entry, RetentionConfigSection.only(requested.backupRetention())));
     }
     if (!requested.backupRetention().isEmpty()) {
       if (all.isEmpty()) {

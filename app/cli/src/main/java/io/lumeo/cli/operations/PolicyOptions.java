@@ -82,37 +82,38 @@ final class PolicyOptions extends ConfigEditOptions {
   @Option(
       names = "--keep-last",
       paramLabel = "N",
-      description = "Number of latest backups to keep (initially 0).")
+      description = "Number of latest backups to keep.")
   private @Nullable Integer keepLast;
 
   @Option(
       names = "--keep-hourly",
       paramLabel = "N",
-      description = "Number of hourly backups to keep (initially 0).")
+      description = "Number of hourly backups to keep.")
   private @Nullable Integer keepHourly;
 
   @Option(
       names = "--keep-daily",
       paramLabel = "N",
-      description = "Number of daily backups to keep (initially 7).")
+      description =
+          "Number of daily backups to keep (without any --keep-* option: 7 daily, 4 weekly, 12 monthly).")
   private @Nullable Integer keepDaily;
 
   @Option(
       names = "--keep-weekly",
       paramLabel = "N",
-      description = "Number of weekly backups to keep (initially 4).")
+      description = "Number of weekly backups to keep.")
   private @Nullable Integer keepWeekly;
 
   @Option(
       names = "--keep-monthly",
       paramLabel = "N",
-      description = "Number of monthly backups to keep (initially 12).")
+      description = "Number of monthly backups to keep.")
   private @Nullable Integer keepMonthly;
 
   @Option(
       names = "--keep-yearly",
       paramLabel = "N",
-      description = "Number of yearly backups to keep (initially 0).")
+      description = "Number of yearly backups to keep.")
   private @Nullable Integer keepYearly;
 
   @Option(

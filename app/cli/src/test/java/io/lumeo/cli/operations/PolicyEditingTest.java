@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the commands that create, pause, modify and remove a policy.
@@ -211,7 +212,8 @@ class PolicyEditingTest {
     init("usb " + directory.resolve("usb"));
     init("nas " + directory.resolve("nas"));
     lumeo.fails(2, "the policy makes none", "policy add photos --daily --keep-daily 14");
-    lumeo.ok("policy add photos --daily --backup usb --backup nas --keep-daily 14");
+    lumeo.ok("policy add photos --daily --backup usb --backup nas");
+    lumeo.ok("policy set photos --keep-daily 14");
 
     assertThat(lumeo.ok("policy set photos --backup nas --keep-weekly 0 --keep-yearly 3"))
         .contains(
@@ -226,6 +228,25 @@ class PolicyEditingTest {
         .doesNotContain("begin.", "volume.tag", "volume.mark");
     assertThat(lumeo.ok("audit list --all")).contains("begin.volume.mark");
     assertThat(lumeo.ok("policy pause photos")).contains("makes no backups");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--keep-daily 7 | 7 daily, never fewer than 2",
+        "--keep-weekly 2 --keep-yearly 3 | 2 weekly, 3 yearly, never fewer than 2",
+        "--keep-last 1 | the last 1, never fewer than 1"
+      })
+  void newBackupsKeepOnlyTheGivenRulesAsInRestic(String options, String rules) {
+    lumeo.environment.put("RESTIC_PASSWORD", "secret");
+    init("usb " + directory.resolve("usb"));
+    init("nas " + directory.resolve("nas"));
+
+    assertThat(lumeo.ok("policy add photos --daily --backup usb " + options))
+        .contains("usb, which keeps " + rules);
+    assertThat(lumeo.ok("policy set photos --backup nas --keep-hourly 5"))
+        .contains("usb, which keeps " + rules, "nas, which keeps 5 hourly, never");
   }
 
   @Test

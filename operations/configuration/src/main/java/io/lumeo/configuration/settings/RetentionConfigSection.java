@@ -9,7 +9,9 @@ import io.lumeo.policies.RetentionPolicy;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
@@ -75,6 +77,27 @@ public final class RetentionConfigSection {
   static final String DEFAULTS = "7 daily, 4 weekly, 12 monthly, at least 2";
 
   private RetentionConfigSection() {}
+
+  /// Returns the keys of a section that has only the given rules, as with restic's `--keep-*`
+  /// options: a rule that is on by default is turned off unless it is given.
+  ///
+  /// @param rules values by their keys, such as `daily`
+  public static Map<String, Object> only(Map<String, Object> rules) {
+    var defaults = SECTION.defaults();
+    var keys = new LinkedHashMap<>(rules);
+    var total = 0;
+    for (var rule : RULES) {
+      if (rules.get(rule) instanceof Integer count) {
+        total += count;
+      } else if (defaults.get(rule, Integer.class) > 0) {
+        keys.put(rule, 0);
+      }
+    }
+    if (total > 0 && total < defaults.get("minKeep", Integer.class)) {
+      keys.putIfAbsent("minKeep", total);
+    }
+    return keys;
+  }
 
   /// Creates the policy from the section's validated values.
   public static RetentionPolicy of(ConfigValues values, String id, ZoneId zone) {
