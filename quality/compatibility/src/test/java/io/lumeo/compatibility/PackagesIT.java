@@ -142,6 +142,58 @@ class PackagesIT {
     var actionlint = ExternalTool.of(List.of(FetchedTools.path("actionlint").toString()));
     actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
     actionlint.run(ROOT.resolve(".github/workflows/nightly.yaml")).expectSuccess();
+    actionlint.run(ROOT.resolve(".github/workflows/release.yaml")).expectSuccess();
+  }
+
+  @Test
+  void theRpmHasTheFilesOfTheDebianPackage() throws IOException {
+    var bash = ExternalTool.named("bash");
+    var deb = "dpkg-deb --fsys-tarfile \"$0\" | tar -t | sed -n 's,^\\.\\(.*[^/]\\)$,\\1,p'";
+    var rpm =
+        "rpm --query --queryformat '[%{FILEMODES:perms} %{FILENAMES}\\n]' --package \"$0\" | grep -v ^d | cut -c 12-";
+
+    assertThat(bash.run("-c", rpm, made("*.rpm")).expectSuccess().stdout().lines())
+        .contains("/usr/bin/lumeo")
+        .containsExactlyInAnyOrderElementsOf(
+            bash.run("-c", deb, made("*.deb"))
+                .expectSuccess()
+                .stdout()
+                .replace("\n/sbin/", "\n/usr/sbin/")
+                .replace("vendor-completions", "site-functions")
+                .lines()
+                .toList());
+    assertThat(made("SHA256SUMS")).content().contains(".deb\n", ".rpm\n");
+  }
+
+  /// Debian's rpm has an empty database, so it cannot check the dependencies.
+  @Test
+  @Nightly
+  void theRpmIsInstalledUpgradedAndRemovedUnderSystemd() throws IOException {
+    var tree = scratch.resolve("rpm");
+    BootedDebian.install(tree, "libstdc++6,passwd,rpm,systemd");
+    Files.copy(find(dist(true), "*.rpm"), tree.resolve("lumeo.rpm"));
+    script(tree.resolve("usr/sbin/lvm"), LVM);
+    try (var debian = BootedDebian.boot(tree)) {
+      debian.run("rpm", "--install", "--nodeps", "--force-debian", "/lumeo.rpm");
+      debian.run("rpm", "--verify", "--nodeps", "lumeo");
+      debian.run("env", Launcher.OPTIONS_VARIABLE + "=-XX:AOTMode=on", "lumeo", "config", "check");
+      configure(tree);
+      debian.run("install", "--directory", "--owner=lumeo", "--group=lumeo", "/srv/pool");
+      debian.run("systemctl", "start", "lumeo-server");
+      debian.run("lumeo", "snapshot", "create", "vol0", "first", "--dir", "/srv/pool");
+      expectFewRights(debian);
+
+      var before = mainProcess(debian);
+      debian.run("rpm", "--reinstall", "--nodeps", "--force-debian", "/lumeo.rpm");
+      assertThat(mainProcess(debian)).as("the new program").isNotIn(before, "0");
+      expectSnapshot(debian);
+
+      debian.run("rpm", "--erase", "--force-debian", "lumeo");
+      assertThat(debian.run("systemctl", "list-units", "--plain")).doesNotContain("lumeo");
+    }
+    assertThat(tree.resolve("usr/lib/lumeo")).doesNotExist();
+    assertThat(tree.resolve("var/lib/lumeo/state.db")).exists();
+    ExternalTool.named("thin_check").run(tree.resolve("srv/pool/pool.meta")).expectSuccess();
   }
 
   /// The JVM rejects an incompatible class cache, which fails this test.
