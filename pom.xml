@@ -869,7 +869,7 @@
 
   <profiles>
     <profile>
-      <!-- The fast, product-only build that bin/lumeo runs on first use. ./dev runs tests, formatting and static analysis. -->
+      <!-- The build that bin/lumeo runs. ./dev reuses its classes. -->
       <id>product</id>
       <activation>
         <property>
@@ -879,20 +879,6 @@
       <properties>
         <maven.test.skip>true</maven.test.skip>
       </properties>
-      <build>
-        <!-- These classes are compiled with warnings disabled, so a check must not reuse them. -->
-        <directory>${project.basedir}/target/product</directory>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <compilerArgs combine.self="override"/>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
     </profile>
     <profile>
       <!-- Compiles the modules without testing them, and then runs their unit tests in shared JVMs. -->

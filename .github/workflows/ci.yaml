@@ -44,11 +44,4 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: '25'
-      - uses: actions/setup-node@v5
-        with:
-          node-version: '22'
       - run: ./dev check

@@ -47,13 +47,6 @@ jobs:
           persist-credentials: false
           # The upgrade test builds the last release from its commit.
           fetch-depth: 0
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: '25'
-      - uses: actions/setup-node@v5
-        with:
-          node-version: '22'
       # For quality/rig/fetch-tools.
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -12,8 +12,6 @@
   <artifactId>console</artifactId>
   <description>The web pages: TypeScript and React, built by npm into io/lumeo/console/ of this jar.</description>
   <build>
-    <!-- For every profile: `build` and Vite write here, and make the same pages for each. -->
-    <directory>${project.basedir}/target</directory>
     <plugins>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>

@@ -110,40 +110,8 @@
         </configuration>
       </plugin>
       <plugin>
-        <artifactId>maven-resources-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>lumeo</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-resources</goal>
-            </goals>
-            <configuration>
-              <outputDirectory>${project.basedir}/target/lumeo</outputDirectory>
-              <resources>
-                <resource>
-                  <directory>src/main/lumeo</directory>
-                </resource>
-              </resources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- target/lumeo/lib is what bin/lumeo runs. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <execution>
-            <id>lib</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
-            </configuration>
-          </execution>
           <execution>
             <id>class-path</id>
             <phase>package</phase>
@@ -166,7 +134,7 @@
             <configuration>
               <includeArtifactIds>sqlite-jdbc</includeArtifactIds>
               <includes>org/sqlite/native/Linux/x86_64/*,org/sqlite/native/Linux/aarch64/*</includes>
-              <outputDirectory>${project.basedir}/target/lumeo/native</outputDirectory>
+              <outputDirectory>${project.build.directory}/native</outputDirectory>
             </configuration>
           </execution>
           <execution>
@@ -179,7 +147,7 @@
             <configuration>
               <includeArtifactIds>zstd-jni</includeArtifactIds>
               <includes>linux/amd64/*,linux/aarch64/*</includes>
-              <outputDirectory>${project.basedir}/target/lumeo/native</outputDirectory>
+              <outputDirectory>${project.build.directory}/native</outputDirectory>
               <fileMappers>
                 <org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
                   <pattern>linux/(\w+)/.*</pattern>
@@ -202,7 +170,7 @@
             <configuration>
               <includeArtifactIds>rocksdbjni</includeArtifactIds>
               <includes>librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so</includes>
-              <outputDirectory>${project.basedir}/target/lumeo/native/rocksdb</outputDirectory>
+              <outputDirectory>${project.build.directory}/native/rocksdb</outputDirectory>
             </configuration>
           </execution>
         </executions>
@@ -213,28 +181,18 @@
         <version>${exec-maven-plugin.version}</version>
         <executions>
           <execution>
-            <id>prune-lib</id>
+            <id>assemble</id>
             <phase>package</phase>
             <goals>
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${project.basedir}/prune-lib</executable>
+              <executable>${project.basedir}/assemble</executable>
               <arguments>
-                <argument>${project.basedir}/target/lumeo</argument>
-                <argument>${lumeo.libraries}:lib/${project.build.finalName}.jar</argument>
+                <argument>${project.build.directory}</argument>
+                <argument>${java.home}</argument>
+                <argument>${lumeo.libraries}:${project.build.directory}/${project.build.finalName}.jar</argument>
               </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-jar</id>
-            <configuration>
-              <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -48,7 +48,7 @@ final class ConsoleAssetHandler {
       <html lang="en">
       <title>Lumeo</title>
       <h1>The console was not built</h1>
-      <p>This build does not include the web console. To add it, install Node.js and npm and rebuild Lumeo.
+      <p>This build does not include the web console. To add it, run <code>packaging/toolchain/setup node</code> in the checkout and restart Lumeo.
       <p>All features work without it: see <code>%s</code> and the API at <code>/api/v1/openapi.json</code>.
       </html>
       """

@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,23 +147,34 @@ class PackagingIT {
   }
 
   @Test
-  void aBuildLeavesNoJarOfAnEarlierOne() throws IOException, InterruptedException {
-    var lib = Files.createDirectory(directory.resolve("lib"));
-    var current = Files.createFile(lib.resolve("json-core-2.jar"));
-    var cache = Files.createFile(directory.resolve("server.aot"));
-    prune("repository/json-core-2.jar");
+  void aBuildIsImmutableAndStaysWhileItIsInUse() throws IOException, InterruptedException {
+    Files.createDirectory(directory.resolve("native"));
+    var jar = Files.writeString(directory.resolve("server.jar"), "first");
+    var first = assemble(jar, Files.createFile(directory.resolve("dropped.jar")));
+    var cache = Files.createFile(first.resolve("server.aot"));
+    assertThat(assemble(jar, directory.resolve("dropped.jar"))).isEqualTo(first);
     assertThat(cache).exists();
 
-    Files.createFile(lib.resolve("json-core-1.jar"));
-    Files.createFile(lib.resolve("core-2.jar"));
-    prune("repository/json-core-2.jar:repository/other.jar");
-    assertThat(lib.toFile().listFiles()).containsExactly(current.toFile());
-    assertThat(cache).doesNotExist();
+    var server = new ProcessBuilder("flock", "--shared", first + "/lib", "-c", "echo; cat").start();
+    assertThat(server.getInputStream().read()).isEqualTo('\n');
+    var second = assemble(Files.writeString(jar, "second"));
+    assertThat(first.resolve("lib/server.jar")).hasContent("first");
+    assertThat(second.resolve("lib/server.jar")).hasContent("second");
+    assertThat(second.resolve("lib").toFile().list()).containsExactly("server.jar");
+
+    server.getOutputStream().close();
+    assertThat(server.waitFor()).isZero();
+    assemble(jar);
+    assertThat(directory.resolve("builds").toFile().listFiles()).containsExactly(second.toFile());
   }
 
-  private void prune(String classPath) throws IOException, InterruptedException {
-    var script = Path.of(System.getProperty("lumeo.root"), "app/server/prune-lib");
-    var process = new ProcessBuilder(script.toString(), directory.toString(), classPath).start();
+  /// Returns the directory of the build.
+  private Path assemble(Path... jars) throws IOException, InterruptedException {
+    var script = Path.of(System.getProperty("lumeo.root"), "app/server/assemble");
+    var classPath = Stream.of(jars).map(Path::toString).collect(Collectors.joining(":"));
+    var process =
+        new ProcessBuilder(script.toString(), directory.toString(), "jdk", classPath).start();
     assertThat(process.waitFor()).isZero();
+    return directory.resolve("lumeo").toRealPath();
   }
 }

@@ -3,8 +3,6 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
-import io.lumeo.testing.Nightly;
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.FileSystems;
@@ -12,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,8 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests `bin/lumeo` in a fresh checkout: it builds with Maven once, rebuilds when a relevant
 /// source changes, and starts from an AOT cache.
 ///
-/// The checkout is a copy. In all tests but one, Maven is a stub that counts its calls and copies
-/// prebuilt artifacts. Tests that only count builds also stub Java.
+/// The checkout is a copy, and [StockMachineIT] builds one for real. Here, Maven is a stub that
+/// counts its calls. Tests that only count builds also stub Java.
 @Tag("bin")
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
@@ -62,6 +59,9 @@ class FirstUseOfACheckoutIT {
     calls = Files.createFile(scratch.resolve("calls"));
     var sources = new ArrayList<>(List.of(ROOT.resolve("pom.xml"), ROOT.resolve("bin/lumeo")));
     sources.add(ROOT.resolve(".mvn/jvm.config"));
+    try (var files = Files.list(ROOT.resolve("packaging/toolchain"))) {
+      files.forEach(sources::add);
+    }
     for (var module : modules().values()) {
       if (Files.exists(module.resolve("src"))) {
         try (var files = Files.walk(module.resolve("src"))) {
@@ -84,44 +84,16 @@ class FirstUseOfACheckoutIT {
         #!/usr/bin/env bash
         set -e
         echo "$@" >>%1$s
-        [ -d app/server/target/lumeo/lib ] || cp -r %2$s/lib %2$s/jvm %2$s/log*.* app/server/target/lumeo
+        touch app/server/target/lumeo/built
         """
-            .formatted(calls, BUILT));
-  }
-
-  /// Skips the AOT cache. The next test checks this checkout's cache, which is built the same way.
-  @Test
-  @Nightly
-  void realMavenBuildsWorkingServer() throws IOException {
-    var console = Path.of("app/console/node_modules"); // reuse the installed npm packages
-    Files.createSymbolicLink(checkout.resolve(console), ROOT.resolve(console));
-    var app = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
-    var triedAlready = Files.createFile(app.resolve("aot-%s.log".formatted(Runtime.version())));
-    Files.setLastModifiedTime(triedAlready, FileTime.from(Instant.now().plus(Duration.ofDays(1))));
-    var lumeo =
-        ExternalTool.of(List.of(checkout.resolve("bin/lumeo").toString()))
-            .with("JAVA_HOME", System.getProperty("java.home"))
-            .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
-            .within(TestTimeouts.LONG_JOB);
-
-    assertThat(lumeo.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
-    assertThat(checkout.resolve("app/server/target/product/test-classes")).doesNotExist();
-    assertThat(checkout.resolve("app/server/target/classes"))
-        .as("what a check compiles")
-        .doesNotExist();
-    assertThat(checkout.resolve("app/console/target/classes/io/lumeo/console/index.html")).exists();
-
-    var pool = scratch.resolve("pool");
-    try (var server = lumeo.start("up", pool, "--rest", "0")) {
-      server.await(() -> server.output().contains("Ctrl-C stops the server."));
-    }
+            .formatted(calls));
   }
 
   /// With `AOTMode=on` a JVM refuses to start unless it can use the cache that it is given.
   @ParameterizedTest
   @ValueSource(
       strings = {"volume", "up", "agent", "cluster master", "cluster datanode", "cluster gateway"})
-  void everyRoleStartsFromTheCache(String command) {
+  void everyRoleStartsFromTheCache(String command) throws IOException {
     var said =
         ExternalTool.of(LumeoUpProcess.command())
             .with("JAVA_HOME", System.getProperty("java.home"))
@@ -129,7 +101,8 @@ class FirstUseOfACheckoutIT {
             .run((Object[]) (command + " --help").split(" ", -1))
             .expectSuccess();
 
-    assertThat(said.stdout()).contains("Opened AOT cache %s/lumeo-".formatted(BUILT), "Usage:");
+    assertThat(said.stdout())
+        .contains("Opened AOT cache %s/lumeo-".formatted(BUILT.toRealPath()), "Usage:");
   }
 
   @Test
@@ -174,22 +147,46 @@ class FirstUseOfACheckoutIT {
   void buildWithoutNpmSkipsConsoleAndReportsIt() throws IOException {
     var build = checkout.resolve("app/console/build").toString();
     var withoutNpm = Files.createDirectory(scratch.resolve("without-npm"));
-    for (var program : List.of("bash", "dirname", "env", "find", "mkdir", "rm")) {
+    for (var program : List.of("bash", "dirname", "env", "find", "mkdir", "readlink", "rm")) {
       Files.createSymbolicLink(
           withoutNpm.resolve(program),
           Path.of(ExternalTool.named("which").run(program).stdout().strip()));
     }
-    var tool = ExternalTool.of(List.of(build)).with("PATH", withoutNpm.toString());
+    var tool =
+        ExternalTool.of(List.of(build))
+            .with("PATH", withoutNpm.toString())
+            .with("XDG_CACHE_HOME", withoutNpm.toString());
 
-    assertThat(tool.run("check").expectExit(1).stderr()).contains("npm is missing");
+    assertThat(tool.run("check").expectExit(1).stderr()).contains("Node.js is missing");
     tool.run("pages").expectSuccess();
 
     // bin/lumeo now finds npm and rebuilds. The stub Maven builds no console, so the warning
     // repeats.
     buildWithoutTraining();
     assertThat(counting().run("--version").expectSuccess().stderr())
-        .contains("lumeo: built without its web console: npm is missing; install the packages");
+        .contains("lumeo: built without its web console: Node.js is missing or too old");
     assertThat(builds()).isEqualTo(1);
+  }
+
+  @Test
+  void onlyOneOfTwoConcurrentFirstRunsBuilds() throws Exception {
+    buildWithoutTraining();
+    var lumeo = counting();
+    script(
+        scratch.resolve("bin/mvn"),
+        """
+        #!/bin/sh
+        echo once >>%1$s
+        until [ "$(wc -l <%1$s)" -gt 1 ] || grep -q -- "-> FLOCK .*:$(stat -c %%i app/server) " /proc/locks; do :; done
+        touch app/server/target/lumeo/built
+        """
+            .formatted(calls));
+
+    var other = CompletableFuture.supplyAsync(() -> lumeo.run("--version"));
+    lumeo.run("--version").expectSuccess();
+    other.get().expectSuccess();
+
+    assertThat(calls).hasContent("once");
   }
 
   @Test

@@ -88,16 +88,6 @@ class FreshMachineIT {
   }
 
   @Test
-  void theNodeOfDebian12IsReplaced() {
-    var fetch = "stub micromamba true; stub node 'echo %s'; \"$RIG/fetch-tools\" node";
-
-    assertThat(bash(fetch.formatted("v18.20.4")).expectSuccess().stdout())
-        .endsWith("/tools/node/bin/node\n");
-    assertThat(bash(fetch.formatted("v20.19.2")).expectSuccess().stdout())
-        .isEqualTo(scratch + "/bin/node\n");
-  }
-
-  @Test
   void allShortcomingsOfTheMachineAreReportedTogether() {
     var result =
         bash("stub id 'echo 1000'; stub df 'echo 5120'; \"$RIG/check-machine\"").expectExit(1);

@@ -22,10 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// programs that a test adds.
 @Tag("readme")
 class ScriptsIT {
-  private static final String NO_JDK =
-      "lumeo: needs a JDK 25 and found none; install temurin-25-jdk or openjdk-25-jdk, or point"
-          + " JAVA_HOME at one\n";
-
   @TempDir Path scratch;
 
   private Path programs;
@@ -84,10 +80,10 @@ class ScriptsIT {
   }
 
   @Test
-  void missingJdkPrintsOneLineInstallHint() throws IOException {
+  void anInstallationWithoutRuntimeNeedsAJdk25() throws IOException {
     jdk("root/usr/lib/jvm/java-21", "21.0.9+10");
     var outcome = run(installed(), root(), "--version").expectExit(1);
-    assertThat(outcome.stderr()).isEqualTo(NO_JDK);
+    assertThat(outcome.stderr()).contains("this machine has no JDK 25").hasLineCount(1);
     assertThat(outcome.stdout()).isEmpty();
   }
 
@@ -171,24 +167,6 @@ class ScriptsIT {
     assertThat(outcome.stderr()).contains("cannot create the AOT cache");
   }
 
-  @Test
-  void missingMavenPrintsInstallHint() throws IOException {
-    jdk("root/opt/jdk-25", "25.0.1+8");
-    var checkout = installed().getParent().getParent();
-    var sources = Files.createDirectories(checkout.resolve("app/server/src"));
-    var build = Path.of("app/server/build-if-needed");
-    Files.copy(RepositoryPaths.path(build), checkout.resolve(build));
-
-    var outcome = run(checkout.resolve("bin/lumeo"), root(), "up").expectExit(1);
-
-    assertThat(outcome.stderr())
-        .isEqualTo("lumeo: needs Maven to build itself on first use; install the package maven\n");
-    assertThat(outcome.stdout()).isEmpty();
-    assertThat(checkout.resolve("app/server").toFile().list())
-        .containsExactlyInAnyOrder("src", "build-if-needed");
-    assertThat(sources).isEmptyDirectory();
-  }
-
   // ./dev
 
   /// Copies the script out of the checkout, because a check starts by deleting its log.
@@ -200,6 +178,8 @@ class ScriptsIT {
       real(program);
     }
     program(programs.resolve("id"), "echo 1000");
+    program(scratch.resolve("packaging/toolchain/setup"), "exit 0");
+    program(scratch.resolve("app/server/build-if-needed"), "exit 0");
     return Files.copy(RepositoryPaths.path(Path.of("dev")), scratch.resolve("dev"));
   }
 
@@ -221,13 +201,12 @@ class ScriptsIT {
   }
 
   @Test
-  void withoutMavenACheckNamesItWhenItMayNotInstallIt() throws IOException {
-    var outcome = run(dev(), javaHome(), "check").expectExit(1);
-    assertThat(outcome.stderr())
-        .isEqualTo(
-            "dev: missing: maven. Install them (on Debian: sudo apt-get install maven) and run this"
-                + " again\n");
-    assertThat(outcome.stdout()).endsWith("check: FAILED at: JDK and Maven\n");
+  void aCheckStopsWithoutItsBuildTools() throws IOException {
+    var script = dev();
+    program(scratch.resolve("packaging/toolchain/setup"), "exit 1");
+
+    assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
+        .endsWith("check: FAILED at: build tools\n");
   }
 
   @Test
@@ -267,9 +246,8 @@ class ScriptsIT {
         services=started
         [ ! -x "%1$s" ] || services="$(tail -n 1 "%1$s")"
         echo "$services: $*" >>"%2$s"
-        case $* in *" maven") printf '#!/bin/bash\n' >"%3$s/mvn"; chmod 755 "%3$s/mvn" ;; esac
         """
-            .formatted(policy, log, programs));
+            .formatted(policy, log));
     var variables = new ArrayList<>(javaHome());
     variables.addAll(root());
 
@@ -282,17 +260,12 @@ class ScriptsIT {
             .filter(line -> line.startsWith("installing from Debian: "))
             .map(line -> line.substring("installing from Debian: ".length()))
             .toList();
-    assertThat(said).hasSize(2);
-    assertThat(said.getFirst()).isEqualTo("maven");
+    assertThat(said).hasSize(1);
     assertThat(said.getLast().split(" ", -1))
         .contains("curl", "jq", "qemu-utils")
         .doesNotHaveDuplicates();
     assertThat(Files.readAllLines(log))
-        .containsExactly(
-            "started: -qq -o Acquire::Retries=3 update",
-            installing("maven"),
-            "started: -qq -o Acquire::Retries=3 update",
-            installing(said.getLast()));
+        .containsExactly("started: -qq -o Acquire::Retries=3 update", installing(said.getLast()));
     assertThat(policy).doesNotExist();
     assertThat(outcome.stdout()).endsWith("check: FAILED at: newer programs than Debian 12 has\n");
   }
@@ -543,6 +516,24 @@ class ScriptsIT {
         .contains("no part 'three'; its parts are: one two");
     assertThat(run(script, javaHome(), "check", "--change").expectSuccess().stdout())
         .contains("checking everything");
+  }
+
+  @Test
+  void releaseNotesAreThoseOfTheVersionThatTheTagNames() throws IOException {
+    var path = Path.of("packaging/release-notes");
+    Files.createDirectories(scratch.resolve("packaging"));
+    var script = Files.copy(RepositoryPaths.path(path), scratch.resolve(path));
+    for (var program : List.of("dirname", "sed", "awk")) {
+      real(program);
+    }
+    Files.writeString(scratch.resolve("pom.xml"), "  <version>1.1.0</version>\n");
+    var changelog = scratch.resolve("CHANGELOG.md");
+    Files.writeString(changelog, "## 1.1.0 (2030-01-01)\n### New\nA\n## 1.0.0 (2029-01-01)\nB\n");
+
+    assertThat(run(script, List.of(), "v1.1.0").expectSuccess().stdout()).isEqualTo("### New\nA\n");
+    assertThat(run(script, List.of(), "v1.0.0").expectExit(1).stderr()).contains("version 1.1.0");
+    Files.writeString(changelog, "## Unreleased\nA\n");
+    assertThat(run(script, List.of(), "v1.1.0").expectExit(1).stderr()).contains("no entry");
   }
 
   @Test

@@ -1,0 +1,130 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.PrivateMountNamespace;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs the README's two commands in a new Debian that has Git, but no Java, Maven or Node.js.
+/// Needs root, micromamba, and the network.
+@Nightly
+@Tag("bin")
+class StockMachineIT {
+  /// Starts the server, and expects that the tests neither compile it again nor replace its build.
+  private static final String TWO_COMMANDS =
+      """
+      cd ~/lumeo
+      bin/lumeo up --rest 0 --nbd unix >../up.log 2>&1 &
+      until grep -q 'Ctrl-C stops the server' ../up.log; do kill -0 $! || { cat ../up.log; exit 1; }; sleep 0.2; done
+      cat ../up.log
+      test -s app/console/target/classes/io/lumeo/console/index.html
+      test ! -e app/server/target/test-classes
+      ls app/server/target/lumeo/*.aot
+      ./dev test HumanFormatTest
+      test -z "$(find -L app/server/target/lumeo/lib */*/target/classes/io -type f -newer ../up.log \\( -name '*.jar' -o -name '*.class' \\) \\
+        ! -path 'quality/*')"
+      test "$(ls app/server/target/builds | wc -l)" = 1
+      bin/lumeo volume list
+      """;
+
+  @TempDir private Path scratch;
+  private Path tree = Path.of("");
+
+  @BeforeEach
+  void installDebian() throws IOException {
+    tree = scratch.resolve("debian");
+    BootedDebian.install(tree, "apt,ca-certificates,git,passwd,sudo");
+    outside(
+        """
+        cp --dereference /etc/resolv.conf /etc/hosts etc
+        cp /etc/ssl/certs/ca-certificates.crt etc/ssl/certs
+        chroot . useradd --create-home user
+        echo 'user ALL=NOPASSWD: ALL' >etc/sudoers.d/user
+        for home in root home/user; do
+          mkdir $home/lumeo
+          git -C "$ROOT" ls-files -z --cached --others --exclude-standard | tar -C "$ROOT" --null -T - -c | tar -x -C $home/lumeo
+        done
+        chroot . chown -R user: /home/user
+        """);
+  }
+
+  @Test
+  void anOrdinaryUserGetsEverythingFromCondaForge() throws IOException {
+    Files.copy(ExternalTool.find("micromamba"), tree.resolve("usr/local/bin/micromamba"));
+
+    var output =
+        inside(
+            "user",
+            TWO_COMMANDS
+                + """
+                touch app/server/src/main/java/module-info.java
+                sudo bin/lumeo --version
+                test -z "$(find ~ -user root)"
+                """);
+
+    assertThat(output)
+        .contains("installing openjdk=25 from conda-forge into /home/user/.cache/lumeo/toolchain/")
+        .contains("test: passed", "vol0")
+        .doesNotContain("Overwriting");
+    assertThat(tree.resolve("root/.cache/lumeo/toolchain")).doesNotExist();
+  }
+
+  /// This machine's JDK and Node.js stand in for the makers' archives.
+  @Test
+  void rootGetsMavenFromAptAndTheRestFromAMirror() {
+    outside(
+        """
+        eval "$("$ROOT/packaging/toolchain/setup" node)"
+        mkdir -p mirror node/bin
+        cp "$(command -v node)" node/bin
+        cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." node/npm
+        ln -s ../npm/bin/npm-cli.js node/bin/npm
+        tar -c node | gzip -1 >mirror/node.tar.gz
+        tar -c --dereference --exclude=src.zip -C "$JAVA_HOME/.." "${JAVA_HOME##*/}" | gzip -1 >mirror/jdk.tar.gz
+        for tool in jdk node; do
+          echo "$tool any $(sha256sum <mirror/$tool.tar.gz | cut -c -64) https://maker.invalid/$tool.tar.gz"
+        done >root/lumeo/packaging/toolchain/archives.txt
+        """);
+
+    var output =
+        inside("root", "export LUMEO_MIRROR=/mirror LUMEO_INSTALL_PACKAGES=yes\n" + TWO_COMMANDS);
+
+    assertThat(output)
+        .contains("unpacking jdk.tar.gz into /root/.cache/lumeo/toolchain/")
+        .contains("installing it for all users: apt-get install", "test: passed", "vol0");
+  }
+
+  /// Runs a script on this machine, in the root directory of the new one.
+  private void outside(String script) {
+    ExternalTool.named("bash")
+        .with("ROOT", RepositoryPaths.root().toString())
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .within(TestTimeouts.LONG_JOB)
+        .run("-ec", "cd \"$0\"\n" + script, tree)
+        .expectSuccess();
+  }
+
+  /// Runs a script in a login shell, and returns its output. Its processes end with it.
+  private String inside(String user, String script) {
+    var enter =
+        """
+        mount --bind "$0" "$0" && mount -t proc proc "$0/proc" && mount --bind /dev "$0/dev" && mount -t tmpfs tmpfs "$0/dev/shm" &&
+          env -i /usr/sbin/chroot "$0" su --login --shell /bin/bash "$1" -c "set -e; $2" 2>&1
+        """;
+    var command = new ArrayList<>(PrivateMountNamespace.with("--pid", "--fork", "--kill-child"));
+    command.addAll(List.of("sh", "-c", enter, tree.toString(), user, script));
+    return ExternalTool.of(command).within(TestTimeouts.LONG_JOB).run().expectSuccess().stdout();
+  }
+}
