@@ -80,7 +80,7 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.go('/alerts');
   await visit.page.getByText(/^local 上的.*存储池/).first().waitFor();
   await visit.page.getByRole('button', { name: /^扩容到/ }).first().click();
-  await visit.page.getByRole('dialog').locator('li[lang=en]').first().waitFor();
+  await visit.page.getByRole('dialog').getByText('此后存储池无法再缩小').waitFor();
   expect(await englishIn(visit.page)).toEqual([]);
   await visit.page.getByRole('button', { name: '取消' }).click();
 
@@ -89,7 +89,7 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.page.getByLabel('名称').fill('db');
   await visit.page.getByRole('dialog').getByText('名称已存在').waitFor();
   expect(await visit.page.getByRole('button', { name: '创建', exact: true }).isDisabled()).toBe(true);
-  await visit.page.getByRole('dialog').getByText("'db'").waitFor();
+  await visit.page.getByRole('dialog').getByText('卷“db”已存在；请换一个名称').waitFor();
   visit.forgive(/409 \(/);
   await visit.page.getByRole('button', { name: '取消' }).click();
 

@@ -2,7 +2,7 @@ import { execSync } from 'node:child_process';
 import { beforeAll, expect } from 'vitest';
 import type { Volume } from '../../main/web/api/model.ts';
 import { addHost, api, nbd } from './api.ts';
-import { Visit, test } from './visit.ts';
+import { DESK, Visit, test } from './visit.ts';
 
 /** The same pages and buttons for every system: the pool that the server serves, and one that it only manages. */
 
@@ -174,3 +174,32 @@ test('a client is granted a volume, renewed and revoked', async ({ browser }) =>
   await page.getByText('No grants').waitFor();
   await visit.end();
 });
+
+for (const system of ['local', 'archive']) {
+  test(`a rollback on ${system} is explained and confirmed in Chinese`, async ({ browser }) => {
+    const [pool] = await api<{ uuid: string }[]>('GET', `/systems/${system}/pools`);
+    await api('POST', `/systems/${system}/volumes`, { name: 'hetong', pool: pool?.uuid, sizeBytes: 2 ** 20 });
+    await api('POST', `/systems/${system}/snapshots`, { name: 'zuotian', origin: 'hetong' });
+    const path = `/systems/${system}/volumes/hetong`;
+    await api('PATCH', path, { sizeBytes: 2 ** 21 });
+    const visit = await Visit.signedIn(browser, 'operator', DESK, 'zh-CN');
+    const dialog = visit.page.getByRole('dialog');
+    await visit.go(`/volumes/${system}/hetong`);
+    await visit.page.getByRole('button', { name: '回滚', exact: true }).click();
+    await dialog.getByText(/将回滚到 .*zuotian；其当前内容将保留在快照 .* 中$/).waitFor();
+
+    await dialog.getByLabel('先用快照保留当前内容').uncheck();
+    await dialog.getByText(/将回滚到 .*zuotian，其当前内容将丢失$/).waitFor();
+    await dialog.getByText('“hetong”的大小将变为 1 MiB').waitFor();
+    await dialog.getByText('具体命令').click();
+    await dialog.getByText('把“hetong”回滚到“zuotian”').waitFor();
+    expect(await dialog.locator('[lang=en]:not(code)').allTextContents()).toEqual([]);
+
+    await dialog.getByLabel('输入“hetong”以继续').fill('hetong');
+    await visit.confirm('回滚');
+    await expect.poll(async () => (await api<Volume>('GET', path)).sizeBytes).toBe(2 ** 20);
+    await visit.end();
+    await api('DELETE', `/systems/${system}/snapshots/zuotian?now=true`);
+    await api('DELETE', `${path}?now=true`);
+  });
+}

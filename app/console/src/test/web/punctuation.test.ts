@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseSync, Visitor } from 'vite';
 import { expect, test } from 'vitest';
+import templates from '../../main/web/messages/templates-zh.json';
 
 const SOURCES = 'src/main/web';
 const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter((file) => /\.tsx?$/.test(file));
@@ -17,7 +18,7 @@ function textsOf(file: string): string[] {
 }
 
 test('Chinese messages use full-width punctuation', () => {
-  const chinese = files.filter((file) => file.endsWith('zh.ts')).flatMap(textsOf);
+  const chinese = files.filter((file) => file.endsWith('zh.ts')).flatMap(textsOf).concat(Object.values(templates));
   expect(chinese.length).toBeGreaterThan(1000);
   const halfWidth = /\p{Script=Han}[,.:;?!()"]|[,;?!()"]\p{Script=Han}|[,.:;] |[，。：；] /u;
   expect(chinese.filter((text) => /\p{Script=Han}/u.test(text) && halfWidth.test(text))).toEqual([]);

@@ -26,6 +26,7 @@ export type PropertyDefinition = Schemas['PropertyDefinition'];
 export type Volume = Schemas['VolumeView'];
 export type TrashItem = Schemas['TrashView'];
 export type Plan = Schemas['PlanView'];
+export type Message = Schemas['Message'];
 export type Change = Schemas['ChangeResultView'];
 export type Overview = Schemas['Overview'];
 export type UpcomingPolicyRun = Schemas['UpcomingPolicyRun'];

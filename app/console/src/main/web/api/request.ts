@@ -1,4 +1,4 @@
-import type { Task } from './model.ts';
+import type { Message, Task } from './model.ts';
 
 /** An error response from the server, with its cause, subject and remedy. */
 export class Problem extends Error {
@@ -6,19 +6,22 @@ export class Problem extends Error {
   readonly title: string;
   /** Empty if the response did not come from the server. */
   readonly code: string;
+  /** The reason and each remedy, if they can be translated. */
+  readonly messages: Message[];
 
-  constructor(status: number, title: string, detail: string, code = '') {
+  constructor(status: number, title: string, detail: string, code = '', messages?: Message[] | null) {
     super(detail);
     this.name = 'Problem';
     this.status = status;
     this.title = title;
     this.code = code;
+    this.messages = messages ?? [];
   }
 }
 
 /** Converts a task failure to a request error. */
-export function problemOf({ status, title, detail, code }: NonNullable<Task['problem']>): Problem {
-  return new Problem(status, title, detail, code);
+export function problemOf({ status, title, detail, code, messages }: NonNullable<Task['problem']>): Problem {
+  return new Problem(status, title, detail, code, messages);
 }
 
 /** The server could not be reached. */
@@ -124,8 +127,8 @@ async function send(method: string, path: string, body: unknown, options: Option
 async function problem(response: Response): Promise<Problem> {
   const text = await response.text();
   try {
-    const { title, detail, code } = JSON.parse(text) as { title?: string; detail?: string; code?: string };
-    return new Problem(response.status, title ?? response.statusText, detail ?? text, code);
+    const { title, detail, code, messages } = JSON.parse(text) as Partial<NonNullable<Task['problem']>>;
+    return new Problem(response.status, title ?? response.statusText, detail ?? text, code, messages);
   } catch {
     // The response came from an intermediary such as a proxy, so there are no further details.
     return new Problem(response.status, response.statusText, text.slice(0, 300));

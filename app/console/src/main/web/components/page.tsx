@@ -4,6 +4,7 @@ import type { Resource } from '../api/live.ts';
 import { Problem, Unreachable } from '../api/request.ts';
 import { Link } from '../router.tsx';
 import { translated } from '../problem-text.ts';
+import { localized } from '../message-text.ts';
 import { useMessages } from '../messages/index.ts';
 
 interface PageProps {
@@ -113,10 +114,12 @@ interface FailureProps {
 
 export function Failure({ problem, retry, isOld = false }: FailureProps) {
   const { t, language } = useMessages();
+  const parts = problem instanceof Problem ? problem.messages.map((message) => localized(message, language).text) : [];
+  const detail = parts.join(t.marks.semicolon) || problem.message;
   const [title, meaning] =
     problem instanceof Unreachable
       ? [t.failure.unreachable, t.failure.unreachableAbout]
-      : [problem instanceof Problem ? (translated(problem.code, 'title', {}, language) ?? problem.title) : t.failure.unexpected, problem.message];
+      : [problem instanceof Problem ? (translated(problem.code, 'title', {}, language) ?? problem.title) : t.failure.unexpected, detail];
   return (
     <div className="failure" role="alert">
       <strong>{title}</strong>

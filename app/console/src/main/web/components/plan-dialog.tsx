@@ -1,10 +1,12 @@
 import type { ReactNode } from 'react';
 import { useEffect, useRef, useState } from 'react';
 import { usePreview } from '../api/preview.ts';
-import type { Change, Plan, RemedyResult, RunLine } from '../api/model.ts';
+import type { Change, Message, Plan, RemedyResult, RunLine } from '../api/model.ts';
 import type { Method } from '../api/request.ts';
 import { change } from '../api/request.ts';
 import { actionName } from '../audit-actions.ts';
+import type { Localized } from '../message-text.ts';
+import { localized, messageOf } from '../message-text.ts';
 import { useMessages } from '../messages/index.ts';
 import type { Closing } from './dialog.tsx';
 import { Dialog } from './dialog.tsx';
@@ -39,7 +41,7 @@ export function PlanDialog({ title, action, wish, confirm, isLong, children, onC
   const { t } = useMessages();
   // A change updates the lists from which its request is built. That must not trigger another plan.
   const [applied, setApplied] = useState<ChangeRequest | null>(null);
-  const { plan, runs, problem, askAgain } = useDryRun(applied ?? wish);
+  const { plan, messages = [], runs, problem, askAgain } = useDryRun(applied ?? wish);
   const isOpen = useRef(true);
   useEffect(() => {
     isOpen.current = true;
@@ -77,7 +79,7 @@ export function PlanDialog({ title, action, wish, confirm, isLong, children, onC
     >
       {children}
       {problem && <Failure problem={problem} retry={askAgain} />}
-      {plan && <Steps plan={plan} />}
+      {plan && <Steps plan={plan} messages={messages} />}
       {runs && <Runs runs={runs} />}
       {wish && !(plan ?? runs ?? problem) && (
         <p className="hint" role="status">
@@ -100,26 +102,28 @@ function useDryRun(wish: ChangeRequest | null) {
 }
 
 /** A change has a plan; a copy or the run of a policy has a line for each thing it does. */
-function dryRunOf(answer: Answer): { plan?: Plan; runs?: RunLine[] } {
+function dryRunOf(answer: Answer): { plan?: Plan; messages?: Message[]; runs?: RunLine[] } {
   if (Array.isArray(answer) || 'verb' in answer) {
     return { runs: [answer].flat() };
   }
-  return 'plan' in answer ? { plan: answer.plan } : dryRunOf(answer.change ?? answer.runs);
+  return 'plan' in answer ? { plan: answer.plan, messages: answer.messages } : dryRunOf(answer.change ?? answer.runs);
 }
 
-function Steps({ plan }: { plan: Plan }) {
-  const { t } = useMessages();
+function Steps({ plan, messages }: { plan: Plan; messages: Message[] }) {
+  const { t, language } = useMessages();
   if (plan.steps.length === 0) {
     return <p>{t.plan.nothing}</p>;
   }
-  const lines = [...plan.expected, ...plan.notes, ...plan.warnings.map((warning) => `warning: ${warning}`)];
+  const shown = (text: string): Localized => localized(messageOf(text, messages), language);
+  const warnings = plan.warnings.map(shown).map((warning) => ({ ...warning, text: t.plan.warning(warning.text) }));
+  const lines = [...[...plan.expected, ...plan.notes].map(shown), ...warnings];
   return (
     <>
-      {plan.loss && <p className="error" lang="en">{plan.loss}</p>}
+      {plan.loss && <p className="error"><Text of={shown(plan.loss)} /></p>}
       {lines.length > 0 && (
         <ul className="preview" aria-label={t.plan.title}>
           {lines.map((line) => (
-            <li key={line} lang="en">{line}</li>
+            <li key={line.text}><Text of={line} /></li>
           ))}
         </ul>
       )}
@@ -127,9 +131,9 @@ function Steps({ plan }: { plan: Plan }) {
         <summary>{t.plan.commands}</summary>
         <ol className="commands">
           {plan.steps.map((step) => (
-            <li key={step.title} lang="en">
-              {step.title}
-              {step.arguments.length > 0 && <code>{step.arguments.join(' ')}</code>}
+            <li key={step.title}>
+              <Text of={shown(step.title)} />
+              {step.arguments.length > 0 && <code lang="en">{step.arguments.join(' ')}</code>}
             </li>
           ))}
         </ol>
@@ -138,8 +142,12 @@ function Steps({ plan }: { plan: Plan }) {
   );
 }
 
+function Text({ of: { text, lang } }: { of: Localized }) {
+  return <span lang={lang}>{text}</span>;
+}
+
 function Runs({ runs }: { runs: RunLine[] }) {
-  const { t } = useMessages();
+  const { t, language } = useMessages();
   return runs.length === 0 ? (
     <p>{t.plan.nothing}</p>
   ) : (
@@ -147,7 +155,8 @@ function Runs({ runs }: { runs: RunLine[] }) {
       {runs.map((line) => (
         <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'dry-run' ? '' : 'error'}>
           <strong>{actionName(line.verb, t)}</strong> {[line.host, line.object].filter(Boolean).join(':')}
-          <p className="hint" lang="en">{line.reason ?? ''}</p>
+          {line.result !== 'dry-run' && t.marks.aside(t.results[line.result] ?? line.result)}
+          <p className="hint"><Text of={localized(line.message, language)} /></p>
         </li>
       ))}
     </ul>

@@ -721,6 +721,7 @@ export const en = {
     making: 'Planning…',
     nothing: 'There is nothing to do.',
     commands: 'The exact commands',
+    warning: (text: string): string => `warning: ${text}`,
   },
 
   io: {

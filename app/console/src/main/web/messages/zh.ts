@@ -707,6 +707,7 @@ export const zh: Messages = {
     making: '正在查看所需步骤…',
     nothing: '无需任何操作。',
     commands: '具体命令',
+    warning: (text) => `警告：${text}`,
   },
 
   io: {

@@ -2,6 +2,7 @@ package io.lumeo.block;
 
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
@@ -23,15 +24,26 @@ import org.jspecify.annotations.Nullable;
 public abstract sealed class StorageException extends IOException
     implements ProblemDescribingException {
   private final transient Problem problem;
+  private final transient Message reason;
 
   private StorageException(Problem problem) {
+    this(problem, Message.verbatim(problem.detail()));
+  }
+
+  private StorageException(ProblemCode code, Message reason, Remedy[] remedies) {
+    this(Problem.of(code, "", reason.text(), remedies), reason);
+  }
+
+  private StorageException(Problem problem, Message reason) {
     super(problem.message());
     this.problem = problem;
+    this.reason = reason;
   }
 
   private StorageException(Problem problem, Throwable cause) {
     super(problem.message(), cause);
     this.problem = problem;
+    this.reason = Message.verbatim(problem.detail());
   }
 
   /// Returns `failure` if it is a storage exception, and otherwise converts it as [#withContext]
@@ -81,6 +93,11 @@ public abstract sealed class StorageException extends IOException
     return problem;
   }
 
+  @Override
+  public Message reason() {
+    return reason;
+  }
+
   /// Returns the message, which is never null.
   @Override
   public String getMessage() {
@@ -94,8 +111,16 @@ public abstract sealed class StorageException extends IOException
       super(problem);
     }
 
+    private Refused(ProblemCode code, Message message, Remedy[] remedies) {
+      super(code, message, remedies);
+    }
+
     public Refused(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.REFUSED, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public Refused(Message message, Remedy... remedies) {
+      super(ProblemCode.REFUSED, message, remedies);
     }
   }
 
@@ -119,8 +144,16 @@ public abstract sealed class StorageException extends IOException
       this(message, 0, remedies);
     }
 
+    public OutOfSpace(Message message, Remedy... remedies) {
+      this(message, 0, remedies);
+    }
+
     public OutOfSpace(String message, long missingBytes, Remedy... remedies) {
-      super(Problem.of(ProblemCode.OUT_OF_SPACE, "", message, remedies));
+      this(Message.verbatim(message), missingBytes, remedies);
+    }
+
+    public OutOfSpace(Message message, long missingBytes, Remedy... remedies) {
+      super(ProblemCode.OUT_OF_SPACE, message, remedies);
       this.missingBytes = missingBytes;
     }
 
@@ -148,35 +181,55 @@ public abstract sealed class StorageException extends IOException
   /// The device or pool is read-only.
   public static final class ReadOnly extends Refused {
     public ReadOnly(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.READ_ONLY, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public ReadOnly(Message message, Remedy... remedies) {
+      super(ProblemCode.READ_ONLY, message, remedies);
     }
   }
 
   /// An argument, such as a name, size or option, is invalid.
   public static final class InvalidArgument extends Refused {
     public InvalidArgument(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.INVALID_ARGUMENT, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public InvalidArgument(Message message, Remedy... remedies) {
+      super(ProblemCode.INVALID_ARGUMENT, message, remedies);
     }
   }
 
   /// The named object does not exist.
   public static final class NotFound extends StorageException {
     public NotFound(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.NOT_FOUND, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public NotFound(Message message, Remedy... remedies) {
+      super(ProblemCode.NOT_FOUND, message, remedies);
     }
   }
 
   /// The object to create already exists.
   public static final class AlreadyExists extends Refused {
     public AlreadyExists(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.ALREADY_EXISTS, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public AlreadyExists(Message message, Remedy... remedies) {
+      super(ProblemCode.ALREADY_EXISTS, message, remedies);
     }
   }
 
   /// The object is in use by another process, an open device or another operation.
   public static final class Busy extends StorageException {
     public Busy(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.BUSY, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public Busy(Message message, Remedy... remedies) {
+      super(ProblemCode.BUSY, message, remedies);
     }
   }
 
@@ -186,7 +239,11 @@ public abstract sealed class StorageException extends IOException
     private static final String ROOT = "root";
 
     public Denied(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.DENIED, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public Denied(Message message, Remedy... remedies) {
+      super(ProblemCode.DENIED, message, remedies);
     }
 
     /// Creates the error for an inaccessible file. It names the owner of the file, or of the
@@ -221,8 +278,8 @@ public abstract sealed class StorageException extends IOException
 
   /// A command or system call failed.
   public static sealed class CommandFailed extends StorageException {
-    private CommandFailed(Problem problem) {
-      super(problem);
+    private CommandFailed(ProblemCode code, Message message, Remedy[] remedies) {
+      super(code, message, remedies);
     }
 
     private CommandFailed(Problem problem, Throwable cause) {
@@ -241,7 +298,11 @@ public abstract sealed class StorageException extends IOException
   /// Data or metadata is corrupt, missing or in an unrecognized format.
   public static final class Damaged extends CommandFailed {
     public Damaged(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.DAMAGED, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public Damaged(Message message, Remedy... remedies) {
+      super(ProblemCode.DAMAGED, message, remedies);
     }
 
     public Damaged(String message, Throwable cause, Remedy... remedies) {
@@ -252,7 +313,11 @@ public abstract sealed class StorageException extends IOException
   /// The device or system does not support the operation, or not in its present mode.
   public static final class Unsupported extends StorageException {
     public Unsupported(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.UNSUPPORTED, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public Unsupported(Message message, Remedy... remedies) {
+      super(ProblemCode.UNSUPPORTED, message, remedies);
     }
   }
 
@@ -270,7 +335,11 @@ public abstract sealed class StorageException extends IOException
   /// The pool has changed since the plan was created; plan again.
   public static final class StalePlan extends StorageException {
     public StalePlan(String message, Remedy... remedies) {
-      super(Problem.of(ProblemCode.MOVED, "", message, remedies));
+      this(Message.verbatim(message), remedies);
+    }
+
+    public StalePlan(Message message, Remedy... remedies) {
+      super(ProblemCode.MOVED, message, remedies);
     }
   }
 

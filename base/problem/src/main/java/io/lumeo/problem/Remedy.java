@@ -72,6 +72,12 @@ public record Remedy(
     return instruction.replace(COMMAND, command());
   }
 
+  /// The [#text] as a message, whose template is the instruction with `%s` for the command line.
+  public Message message() {
+    return new Message(
+        text(), instruction.replace(COMMAND, "%s"), List.of(Message.verbatim(command())));
+  }
+
   /// The [#text], with a shell comment if the command changes nothing.
   public String line() {
     return kind == Kind.READ_ONLY ? text() + " # read-only" : text();

@@ -6,11 +6,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.json.Json;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
-import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
@@ -106,9 +106,10 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
     var item = listing.get(uuid);
     if (!item.isRemovable()) {
       throw new Refused(
-          ("'%s' was not created by Lumeo (no tag lumeo.managed), and another tool may"
-                  + " depend on it; remove it with rbd")
-              .formatted(item.name()));
+          Message.of(
+              "'%s' was not created by Lumeo (no tag lumeo.managed), and another tool may"
+                  + " depend on it; remove it with rbd",
+              item.name()));
     }
     probe.checkNotInUse(item);
   }
@@ -146,7 +147,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
     boolean protect = update.tags().contains(RbdVolume.PROTECTED);
     if (item.isSnapshot() && protect != item.tags().contains(RbdVolume.PROTECTED)) {
       step(
-          "change the protection of '%s'".formatted(item.name()),
+          Message.of("change the protection of '%s'", item.name()),
           CephPlanStep.Action.PROTECT,
           item,
           protect,
@@ -183,7 +184,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
 
   private void addRemoveStep(RbdVolume item, List<String> arguments) {
     step(
-        "permanently remove '%s'".formatted(item.name()),
+        Message.of("permanently remove '%s'", item.name()),
         CephPlanStep.Action.REMOVE,
         item,
         "",
@@ -258,7 +259,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   // --- steps
 
   /// @param path a temporary path
-  void addCreateStep(String title, String path, List<String> arguments) {
+  void addCreateStep(Message title, String path, List<String> arguments) {
     step(
         title,
         new CephPlanStep(
@@ -274,7 +275,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   void labelNew(String path, String name, RbdVolumeLabel label) {
     var text = Json.writeString(label);
     step(
-        "change the tags of '%s'".formatted(name),
+        Message.of("change the tags of '%s'", name),
         new CephPlanStep(
             CephPlanStep.Action.LABEL,
             List.of(target(path)),
@@ -288,13 +289,13 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   /// rolled back after that, since a client may have written to it.
   void publish(String path, String name, RbdVolumeLabel label) {
     labelNew(path, name, label);
-    rename(path, "", "assign the name '%s'".formatted(name), name, path.contains("@"));
+    rename(path, "", Message.of("assign the name '%s'", name), name, path.contains("@"));
   }
 
   void label(RbdVolume item, RbdVolumeLabel label) {
     var text = Json.writeString(label);
     step(
-        "change the tags of '%s'".formatted(item.name()),
+        Message.of("change the tags of '%s'", item.name()),
         new CephPlanStep(
             CephPlanStep.Action.LABEL,
             List.of(target(item.path())),
@@ -313,10 +314,11 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
 
   private void renameInCeph(RbdVolume item, String name) throws StorageException {
     var _ = item.spec();
-    rename(item.path(), item.key(), "rename '%s' to '%s'".formatted(item.name(), name), name, true);
+    rename(
+        item.path(), item.key(), Message.of("rename '%s' to '%s'", item.name(), name), name, true);
   }
 
-  private void rename(String path, String key, String title, String name, boolean isUndoable) {
+  private void rename(String path, String key, Message title, String name, boolean isUndoable) {
     var to = path.substring(0, path.indexOf('@') + 1) + name;
     step(
         title,
@@ -344,7 +346,7 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
 
   /// Adds an irreversible step on an existing volume.
   void step(
-      String title,
+      Message title,
       CephPlanStep.Action action,
       RbdVolume item,
       Object value,
@@ -360,8 +362,8 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
             List.of()));
   }
 
-  void step(String title, CephPlanStep step) {
-    addStep(step, new Plan.Step(title, step.arguments(), step.undo()));
+  void step(Message title, CephPlanStep step) {
+    addStep(step, title, step.arguments(), step.undo());
   }
 
   /// @throws OutOfSpace if the pool is full and a step would block
@@ -399,9 +401,10 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
     for (var pool : written) {
       if (pool.isFull()) {
         throw new OutOfSpace(
-            ("pool %s is full and accepts only deletions; raise its quota, add an OSD, or"
-                    + " delete a snapshot with --now")
-                .formatted(pool.name()));
+            Message.of(
+                "pool %s is full and accepts only deletions; raise its quota, add an OSD, or"
+                    + " delete a snapshot with --now",
+                pool.name()));
       }
     }
   }

@@ -2,6 +2,7 @@ package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.DriverCapabilities;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
 record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   private static final DriverCapabilities CAPABILITIES =
       DriverCapabilities.of(
-              "Ceph",
+              Message.verbatim("Ceph"),
               Set.of(
                   StorageCapability.THIN_SNAPSHOT,
                   StorageCapability.ATOMIC_SNAPSHOTS,
@@ -29,7 +30,8 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
                   StorageCapability.EXTEND_DATA))
           .refusing(
               StorageCapability.CLASSIC_SNAPSHOT,
-              "Ceph snapshots are thin and need no copy-on-write store; omit the store size");
+              Message.of(
+                  "Ceph snapshots are thin and need no copy-on-write store; omit the store size"));
 
   /// Returns the uuids that a change affects. The first determines its namespace.
   static List<String> subjects(Change change) {
@@ -82,8 +84,8 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     var snapshot = builder.requireUsable(change.snapshot());
     if (!snapshot.isSnapshot() || !snapshot.image().equals(volume.image())) {
       throw new Refused(
-          "'%s' is not a snapshot of '%s'; clone it instead"
-              .formatted(snapshot.name(), volume.name()));
+          Message.of(
+              "'%s' is not a snapshot of '%s'; clone it instead", snapshot.name(), volume.name()));
     }
     probe.checkNotInUse(volume);
     var safety = change.safetySnapshot();

@@ -5,6 +5,7 @@ import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemFreeze;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -33,13 +34,14 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     var pool = builder.listing().namespace().pool();
     if (!builder.client().settings().manages(pool)) {
       throw new Refused(
-          "%s is only a data pool; create the volume in an RBD pool that uses it"
-              .formatted(pool.name()));
+          Message.of(
+              "%s is only a data pool; create the volume in an RBD pool that uses it",
+              pool.name()));
     }
     PlanBuilder.checkSize(sizeBytes);
     var size = HumanFormat.bytes(sizeBytes);
     builder.addCreateStep(
-        "create volume '%s' of %s".formatted(name, size),
+        Message.of("create volume '%s' of %s", name, size),
         path,
         builder.client().rbd("create", "--size", sizeBytes + "B", builder.spec(path)));
     builder.expect("an empty volume '%s' of %s", name, size);
@@ -93,7 +95,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
 
   private void addSnapshotStep(RbdVolume image, String path, String name) {
     builder.addCreateStep(
-        "take snapshot '%s' of '%s'".formatted(name, image.name()),
+        Message.of("take snapshot '%s' of '%s'", name, image.name()),
         path,
         builder.client().rbd("snap", "create", "--no-progress", builder.spec(path)));
   }
@@ -123,7 +125,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     line.addAll(builder.client().rbd("snap", "create"));
     var targets = Stream.concat(frozen.stream(), others.stream()).toList();
     builder.step(
-        "take %d snapshots at one point in time".formatted(all.size()),
+        Message.of("take %d snapshots at one point in time", all.size()),
         new CephPlanStep(
             CephPlanStep.Action.GROUP_SNAPSHOT,
             targets,
@@ -151,7 +153,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
       addCloneStep(source, from, path, change.name());
       builder.publish(path, change.name(), label);
       builder.step(
-          "permanently remove '%s'".formatted(bridge),
+          Message.of("permanently remove '%s'", bridge),
           new CephPlanStep(
               CephPlanStep.Action.REMOVE,
               List.of(builder.target(bridge)),
@@ -176,7 +178,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
                 "--data-pool=" + dataPool.name(),
                 from,
                 builder.spec(path));
-    builder.addCreateStep("clone '%s' as '%s'".formatted(source.name(), name), path, line);
+    builder.addCreateStep(Message.of("clone '%s' as '%s'", source.name(), name), path, line);
   }
 
   /// The replicated snapshots of a volume belong to one hidden image, which also receives the next.
@@ -239,6 +241,8 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
 
   private static Unsupported unsupportedAttribute() {
     return new Unsupported(
-        "encryption and external origins are not supported for Ceph images; omit" + " the option");
+        Message.of(
+            "encryption and external origins are not supported for Ceph images; omit"
+                + " the option"));
   }
 }

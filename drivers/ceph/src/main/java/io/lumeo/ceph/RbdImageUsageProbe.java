@@ -3,6 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Busy;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +38,9 @@ record RbdImageUsageProbe(
     var user = user(item);
     if (user.isPresent()) {
       throw new Busy(
-          "'%s' is in use by %s; stop the client or unmap the image first"
-              .formatted(item.name(), HumanFormat.sanitize(user.get())));
+          Message.of(
+              "'%s' is in use by %s; stop the client or unmap the image first",
+              item.name(), HumanFormat.sanitize(user.get())));
     }
   }
 

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemCommands;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayList;
@@ -48,9 +49,10 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     var growCommand = growCommand(volume);
     if (growCommand.isEmpty()) {
       throw new Unsupported(
-          ("no ext4, XFS or Btrfs file system of '%s' is mounted on %s; extend only the"
-                  + " volume, then grow the file system where it is mounted")
-              .formatted(volume.name(), builder.client().commands().host()));
+          Message.of(
+              "no ext4, XFS or Btrfs file system of '%s' is mounted on %s; extend only the"
+                  + " volume, then grow the file system where it is mounted",
+              volume.name(), builder.client().commands().host()));
     }
     var line =
         new ArrayList<>(
@@ -58,7 +60,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
                 probe.mapping(volume).orElseThrow().device(), sizeBytes));
     line.addAll(growCommand);
     builder.step(
-        "grow the file system of '%s'".formatted(volume.name()),
+        Message.of("grow the file system of '%s'", volume.name()),
         CephPlanStep.Action.REPEATABLE,
         volume,
         "",
@@ -95,7 +97,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
 
   void shrink(RbdVolume image, long sizeBytes) throws StorageException {
     builder.step(
-        "shrink '%s' to %s".formatted(image.name(), HumanFormat.bytes(sizeBytes)),
+        Message.of("shrink '%s' to %s", image.name(), HumanFormat.bytes(sizeBytes)),
         CephPlanStep.Action.SHRINK,
         image,
         sizeBytes,
@@ -115,8 +117,9 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     var pool = namespace.pool();
     if (pool.quotaBytes() == 0 || !namespace.name().isEmpty()) {
       throw new Unsupported(
-          "%s has no quota to raise; its capacity depends on its pool and the OSDs"
-              .formatted(namespace.spec()));
+          Message.of(
+              "%s has no quota to raise; its capacity depends on its pool and the OSDs",
+              namespace.spec()));
     }
     var to = HumanFormat.bytes(change.sizeBytes());
     if (change.sizeBytes() <= pool.quotaBytes()) {
@@ -125,8 +128,9 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
       return;
     }
     builder.step(
-        "raise the quota of %s from %s to %s"
-            .formatted(pool.name(), HumanFormat.bytes(pool.quotaBytes()), to),
+        Message.of(
+            "raise the quota of %s from %s to %s",
+            pool.name(), HumanFormat.bytes(pool.quotaBytes()), to),
         new CephPlanStep(
             CephPlanStep.Action.REPEATABLE,
             List.of(builder.target("")),
@@ -150,7 +154,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     var mountPoint = probe.mountPoint(volume);
     if (mountPoint.isPresent()) {
       builder.step(
-          "trim the file system at %s".formatted(mountPoint.get()),
+          Message.of("trim the file system at %s", mountPoint.get()),
           CephPlanStep.Action.REPEATABLE,
           volume,
           "",
@@ -158,7 +162,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     } else {
       probe.checkNotInUse(volume);
       builder.step(
-          "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
+          Message.of("deallocate the zeroed blocks of '%s'", volume.name()),
           CephPlanStep.Action.REPEATABLE,
           volume,
           "",

@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.thin.PoolMode;
@@ -19,7 +20,7 @@ final class PoolChangeValidator {
 
   static void requirePool(PoolState state, String uuid) throws NotFound {
     if (!state.pool().uuid().equals(uuid)) {
-      throw new NotFound("pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
+      throw new NotFound(Message.of("pool %s does not exist", HumanFormat.sanitize(uuid)));
     }
   }
 
@@ -28,7 +29,7 @@ final class PoolChangeValidator {
         .volume(uuid)
         .orElseThrow(() ->
             new NotFound(
-                "volume %s does not exist in the pool".formatted(HumanFormat.sanitize(uuid))));
+                Message.of("volume %s does not exist in the pool", HumanFormat.sanitize(uuid))));
   }
 
   static void requireWritable(PoolSummary pool) throws Refused {
@@ -53,8 +54,9 @@ final class PoolChangeValidator {
   static void requireSnapshotTicks(PoolSummary pool, int ticks) throws Refused {
     if (pool.status().snapshotTicksLeft() < ticks) {
       throw new Refused(
-          "the pool has reached its lifetime snapshot limit (the pool's snapshot clock is"
-              + " exhausted); copy its volumes to a new pool to take more snapshots");
+          Message.of(
+              "the pool has reached its lifetime snapshot limit (the pool's snapshot clock is"
+                  + " exhausted); copy its volumes to a new pool to take more snapshots"));
     }
   }
 
@@ -68,7 +70,7 @@ final class PoolChangeValidator {
     try {
       check.run();
     } catch (StorageException e) {
-      throw new InvalidArgument(String.valueOf(e.getMessage()));
+      throw new InvalidArgument(e.reason(), e.problem().remedies().toArray(Remedy[]::new));
     }
   }
 
@@ -76,8 +78,9 @@ final class PoolChangeValidator {
     var clients = state.clients(volume);
     if (!clients.isEmpty()) {
       throw new Busy(
-          "'%s' is in use by %s; disconnect or unmount, then plan again"
-              .formatted(volume.name(), String.join(", ", clients)));
+          Message.of(
+              "'%s' is in use by %s; disconnect or unmount, then plan again",
+              volume.name(), String.join(", ", clients)));
     }
   }
 
@@ -90,17 +93,18 @@ final class PoolChangeValidator {
             || VolumeLineage.of(state, volume).mayShareAncestor(VolumeLineage.of(state, snapshot));
     if (!snapshot.isSnapshot() || !isRelated) {
       throw new Refused(
-          "'%s' is not a snapshot of '%s'; clone it instead"
-              .formatted(
-                  SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
+          Message.of(
+              "'%s' is not a snapshot of '%s'; clone it instead",
+              SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
     }
   }
 
-  static void requireGrowth(String subject, long nowBytes, long wantedBytes) throws Refused {
+  static void requireGrowth(Message subject, long nowBytes, long wantedBytes) throws Refused {
     if (wantedBytes < nowBytes) {
       throw new InvalidArgument(
-          "cannot shrink %s from %s to %s: data beyond the new size would be lost"
-              .formatted(subject, HumanFormat.bytes(nowBytes), HumanFormat.bytes(wantedBytes)));
+          Message.of(
+              "cannot shrink %s from %s to %s: data beyond the new size would be lost",
+              subject, HumanFormat.bytes(nowBytes), HumanFormat.bytes(wantedBytes)));
     }
   }
 }

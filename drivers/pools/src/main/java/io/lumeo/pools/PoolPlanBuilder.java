@@ -3,6 +3,7 @@ package io.lumeo.pools;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -79,7 +80,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
     return requireVolume(volume)
         .require("'%s' has %s", name, VolumeTags.describe(volume.tags()))
         .step(
-            "permanently remove '%s'".formatted(name),
+            Message.of("permanently remove '%s'", name),
             new PoolAction.Delete(uuid, volume.name(), volume.isSnapshot(), volume.tags()))
         .expect(
             "'%s' is removed; of the %s that it uses, only space not shared with other"
@@ -94,13 +95,14 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
   }
 
   /// Adds an irreversible step.
-  PoolPlanBuilder step(String title, PoolAction action) {
+  PoolPlanBuilder step(Message title, PoolAction action) {
     return step(title, action, null);
   }
 
-  PoolPlanBuilder step(String title, PoolAction action, @Nullable PoolAction undo) {
-    var step = new PoolPlanStep(title, action, undo);
-    return addStep(step, step.toPlanStep(options));
+  PoolPlanBuilder step(Message title, PoolAction action, @Nullable PoolAction undo) {
+    var step = new PoolPlanStep(title.text(), action, undo);
+    var shown = step.toPlanStep(options);
+    return addStep(step, title, shown.arguments(), shown.undo());
   }
 
   /// Adds the step that creates an empty volume.
@@ -111,7 +113,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin) {
     return step(
-        "create volume '%s' of %s".formatted(name, HumanFormat.bytes(sizeBytes)),
+        Message.of("create volume '%s' of %s", name, HumanFormat.bytes(sizeBytes)),
         new PoolAction.CreateVolume(name, sizeBytes, tags, quotaBytes, externalOrigin, id().text()),
         new PoolAction.UndoCreate(name, false, id().text()));
   }
@@ -125,15 +127,16 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
       @Nullable String uuid) {
     var values = PropertyValues.NONE.with(PropertyTable.QUOTA, quotaBytes);
     return step(
-        "clone '%s' as '%s'%s"
-            .formatted(source.name(), name, values.isEmpty() ? "" : " with " + values),
+        values.isEmpty()
+            ? Message.of("clone '%s' as '%s'", source.name(), name)
+            : Message.of("clone '%s' as '%s' with %s", source.name(), name, values),
         new PoolAction.Clone(
             state.uuid(source), source.name(), name, tags, quotaBytes, id().text(), uuid),
         new PoolAction.UndoCreate(name, false, id().text()));
   }
 
   /// Adds the step that gives a volume this name and these tags.
-  PoolPlanBuilder relabel(String title, ThinVolume volume, String name, SortedSet<String> tags) {
+  PoolPlanBuilder relabel(Message title, ThinVolume volume, String name, SortedSet<String> tags) {
     var uuid = state.uuid(volume);
     return step(
         title,
@@ -142,6 +145,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
   }
 
   PoolPlanBuilder retag(ThinVolume volume, SortedSet<String> tags) {
-    return relabel("change the tags of '%s'".formatted(volume.name()), volume, volume.name(), tags);
+    return relabel(
+        Message.of("change the tags of '%s'", volume.name()), volume, volume.name(), tags);
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.CloneBasedInspector;
@@ -43,14 +44,16 @@ import java.util.Set;
 /// so a plan is validated by rebuilding it before its first step.
 final class PoolPlanner {
   private static final int METADATA_BLOCK_BYTES = 4096;
-  private static final String NOT_MOUNTED =
-      "the volume is not mounted on this host; mount it, or extend only the volume and grow"
-          + " the file system where it is mounted";
-  private static final String NO_ENCRYPTION =
-      "a Lumeo pool does not encrypt or hold keys; an encrypted volume is unlocked where it is mounted";
+  private static final Message NOT_MOUNTED =
+      Message.of(
+          "the volume is not mounted on this host; mount it, or extend only the volume and grow"
+              + " the file system where it is mounted");
+  private static final Message NO_ENCRYPTION =
+      Message.of(
+          "a Lumeo pool does not encrypt or hold keys; an encrypted volume is unlocked where it is mounted");
   private static final DriverCapabilities CAPABILITIES =
       DriverCapabilities.of(
-              "a Lumeo pool",
+              Message.of("a Lumeo pool"),
               Set.of(
                   StorageCapability.THIN_SNAPSHOT,
                   StorageCapability.ATOMIC_SNAPSHOTS,
@@ -67,29 +70,32 @@ final class PoolPlanner {
                   StorageCapability.EXTEND_METADATA))
           .refusing(
               StorageCapability.CLASSIC_SNAPSHOT,
-              "a Lumeo pool has only thin snapshots, which need no copy-on-write store; omit the"
-                  + " store size")
+              Message.of(
+                  "a Lumeo pool has only thin snapshots, which need no copy-on-write store; omit the"
+                      + " store size"))
           .refusing(StorageCapability.GROW_FILE_SYSTEM, NOT_MOUNTED)
           .refusing(StorageCapability.HOST_ENCRYPTION, NO_ENCRYPTION)
           .refusing(
               StorageCapability.CREATE_POOL,
-              "a Lumeo pool cannot contain other pools",
+              Message.of("a Lumeo pool cannot contain other pools"),
               RemedyAction.CREATE_POOL
                   .of()
                   .withInstruction("create a separate pool with '{command}'"))
           .refusing(
               StorageCapability.REPAIR_METADATA,
-              "a Lumeo pool cannot be repaired while it is open",
+              Message.of("a Lumeo pool cannot be repaired while it is open"),
               RemedyAction.CHECK_POOL
                   .of()
                   .withInstruction("stop the process that has the pool open and run '{command}'"))
           .refusing(
               StorageCapability.ADD_DEVICES,
-              "a Lumeo pool has exactly one data device and one metadata device; extend"
-                  + " those devices instead")
+              Message.of(
+                  "a Lumeo pool has exactly one data device and one metadata device; extend"
+                      + " those devices instead"))
           .refusing(
               StorageCapability.RESTORE_METADATA,
-              "a Lumeo pool has no metadata backups; roll volumes back to their snapshots instead");
+              Message.of(
+                  "a Lumeo pool has no metadata backups; roll volumes back to their snapshots instead"));
 
   private final PoolState state;
   private final PoolSummary pool;
@@ -141,10 +147,10 @@ final class PoolPlanner {
       case Change.ClearErrors c -> clearErrors(c);
       case Change.ResolveDamage c ->
           builder.step(
-              "declare %s of '%s' valid"
-                  .formatted(
-                      DamageMark.describe(c.ranges()),
-                      PoolChangeValidator.requireVolume(state, c.volume()).name()),
+              Message.of(
+                  "declare %s of '%s' valid",
+                  DamageMark.describe(c.ranges()),
+                  PoolChangeValidator.requireVolume(state, c.volume()).name()),
               new PoolAction.ResolveDamage(c.volume(), c.ranges(), c.includesUnreadable()));
       case Change.BeginCopy c -> new PoolReplicationPlanner(state, builder).begin(c);
       case Change.SealCopy c -> new PoolReplicationPlanner(state, builder).seal(c.volume(), false);
@@ -226,12 +232,13 @@ final class PoolPlanner {
     var action = new PoolAction.Snapshots(List.copyOf(snapshots), id.text());
     if (snapshots.size() > 1) {
       return builder.step(
-          "take %d snapshots at one point in time".formatted(snapshots.size()), action);
+          Message.of("take %d snapshots at one point in time", snapshots.size()), action);
     }
     var only = snapshots.getFirst();
     return builder.step(
-        "take snapshot '%s' of '%s'"
-            .formatted(SnapshotAliasMapper.nameOf(only.name(), only.tags()), only.origin()),
+        Message.of(
+            "take snapshot '%s' of '%s'",
+            SnapshotAliasMapper.nameOf(only.name(), only.tags()), only.origin()),
         action,
         new PoolAction.UndoCreate(only.name(), true, id.text()));
   }
@@ -293,8 +300,9 @@ final class PoolPlanner {
     PoolChangeValidator.validate(() -> ThinVolumeManager.checkSize(size));
     if (size > volume.sizeBytes()) {
       throw new InvalidArgument(
-          "cannot shrink '%s' from %s to the larger size %s; extend it instead"
-              .formatted(volume.name(), from, HumanFormat.bytes(size)));
+          Message.of(
+              "cannot shrink '%s' from %s to the larger size %s; extend it instead",
+              volume.name(), from, HumanFormat.bytes(size)));
     }
     builder.requireVolume(volume);
     if (size == volume.sizeBytes()) {
@@ -304,7 +312,7 @@ final class PoolPlanner {
     return builder
         .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
         .step(
-            "shrink '%s' to %s".formatted(volume.name(), HumanFormat.bytes(size)),
+            Message.of("shrink '%s' to %s", volume.name(), HumanFormat.bytes(size)),
             new PoolAction.Resize(state.uuid(volume), volume.name(), volume.sizeBytes(), size))
         .expect(
             "'%s' will have a size of %s instead of %s",
@@ -320,7 +328,7 @@ final class PoolPlanner {
     if (!Objects.equals(quota, volume.quotaBytes())) {
       builder
           .step(
-              "set %s for '%s'".formatted(wanted, volume.name()),
+              Message.of("set %s for '%s'", wanted, volume.name()),
               new PoolAction.Quota(change.target(), volume.name(), quota),
               new PoolAction.Quota(change.target(), volume.name(), volume.quotaBytes()))
           .expect("'%s' has %s", volume.name(), wanted);
@@ -336,27 +344,28 @@ final class PoolPlanner {
     long usedBytes = state.mappedBytes(volume);
     if (volume.isSnapshot()) {
       builder.warn(
-          "'%s' is a snapshot: the quota does not limit it, but its new clones get it"
-              .formatted(name));
+          Message.of(
+              "'%s' is a snapshot: the quota does not limit it, but its new clones get it", name));
     }
     if (usedBytes >= quotaBytes) {
       builder.warn(
-          "'%s' already uses %s: with a quota of %s, writes to new blocks will fail"
-              .formatted(name, HumanFormat.bytes(usedBytes), HumanFormat.bytes(quotaBytes)));
+          Message.of(
+              "'%s' already uses %s: with a quota of %s, writes to new blocks will fail",
+              name, HumanFormat.bytes(usedBytes), HumanFormat.bytes(quotaBytes)));
     }
   }
 
   private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireGrowth(
-        "the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
+        Message.of("the pool's data"), pool.status().dataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() == pool.status().dataTotalBytes()) {
       return builder.note("the pool's data already has that size");
     }
     long size = roundUp(change.sizeBytes(), pool.status().dataBlockBytes());
     return builder
         .step(
-            "extend the pool's data to %s".formatted(HumanFormat.bytes(size)),
+            Message.of("extend the pool's data to %s", HumanFormat.bytes(size)),
             new PoolAction.ExtendData(size))
         .expect(
             "the pool's data grows by %s to %s",
@@ -367,13 +376,13 @@ final class PoolPlanner {
   private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageException {
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireGrowth(
-        "the pool's metadata", pool.status().metadataTotalBytes(), change.sizeBytes());
+        Message.of("the pool's metadata"), pool.status().metadataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() > ThinVolumeManager.maxMetadataBytes()) {
       throw new Refused(
-          "cannot extend the pool's metadata to %s: the format limit is %s"
-              .formatted(
-                  HumanFormat.bytes(change.sizeBytes()),
-                  HumanFormat.bytes(ThinVolumeManager.maxMetadataBytes())));
+          Message.of(
+              "cannot extend the pool's metadata to %s: the format limit is %s",
+              HumanFormat.bytes(change.sizeBytes()),
+              HumanFormat.bytes(ThinVolumeManager.maxMetadataBytes())));
     }
     if (change.sizeBytes() == pool.status().metadataTotalBytes()) {
       return builder.note("the pool's metadata already has that size");
@@ -383,13 +392,14 @@ final class PoolPlanner {
     long missingBytes = file == null ? 0 : size - file.allocatedBytes() - file.diskFreeBytes();
     if (file != null && missingBytes > 0) {
       throw new StorageException.OutOfSpace(
-          "cannot extend the pool's metadata to %s: %s; free or add space there"
-              .formatted(HumanFormat.bytes(size), file.describeDisk()),
+          Message.of(
+              "cannot extend the pool's metadata to %s: %s; free or add space there",
+              HumanFormat.bytes(size), file.describeDisk()),
           missingBytes);
     }
     return builder
         .step(
-            "extend the pool's metadata to %s".formatted(HumanFormat.bytes(size)),
+            Message.of("extend the pool's metadata to %s", HumanFormat.bytes(size)),
             new PoolAction.ExtendMetadata(size))
         .expect(
             "the pool's metadata grows by %s to %s",
@@ -447,7 +457,7 @@ final class PoolPlanner {
     return builder
         .requireVolume(volume)
         .step(
-            "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
+            Message.of("deallocate the zeroed blocks of '%s'", volume.name()),
             new PoolAction.Trim(state.uuid(volume), volume.name()))
         .note(
             "to reclaim the space of deleted files, trim the volume on the host where it is mounted");
@@ -467,7 +477,8 @@ final class PoolPlanner {
         && extension.limitBytes() == null
         && pool.dataFile() == null) {
       throw new Refused(
-          "the pool's data is not a file on a disk of known size; specify the size of its device as the auto-extend maximum");
+          Message.of(
+              "the pool's data is not a file on a disk of known size; specify the size of its device as the auto-extend maximum"));
     }
     if (wanted.get(PropertyTable.READ_ONLY)) {
       for (var volume : state.volumes()) {
@@ -483,13 +494,14 @@ final class PoolPlanner {
     if (before.get(PropertyTable.AUTO_EXTEND) instanceof AutoExtend.ByPercent former
         && wanted.get(PropertyTable.AUTO_EXTEND) instanceof AutoExtend.BySize) {
       builder.warn(
-          ("the threshold of %1$d %% no longer applies: the pool adds a fixed step only at its"
-                  + " low-water mark, or when it is almost full; to keep it, add at:%1$d%%")
-              .formatted(former.thresholdPercent()));
+          Message.of(
+              "the threshold of %1$d %% no longer applies: the pool adds a fixed step only at its"
+                  + " low-water mark, or when it is almost full; to keep it, add at:%1$d%%",
+              former.thresholdPercent()));
     }
     return builder
         .step(
-            "set %s for the pool".formatted(wanted),
+            Message.of("set %s for the pool", wanted),
             new PoolAction.Configure(wanted),
             new PoolAction.Configure(before))
         .expect("the pool has %s", wanted);
@@ -508,7 +520,7 @@ final class PoolPlanner {
     var text = HumanFormat.sanitize(change.message());
     return builder
         .step(
-            "send the pool the message '%s'".formatted(text),
+            Message.of("send the pool the message '%s'", text),
             new PoolAction.Message(change.message()))
         .expect("the pool has executed '%s'", text);
   }
@@ -518,7 +530,7 @@ final class PoolPlanner {
     return pool.ioErrors().isEmpty()
         ? builder.note("the pool has no disk errors")
         : builder
-            .step("clear the disk errors of the pool", new PoolAction.ClearErrors())
+            .step(Message.of("clear the disk errors of the pool"), new PoolAction.ClearErrors())
             .expect("the pool's error counts are zero")
             .note(
                 "this repairs nothing: a range that is still unreadable is reported again when it is read");
@@ -526,7 +538,7 @@ final class PoolPlanner {
 
   private PoolPlanBuilder updateHolders(Change.UpdateHolders change) throws StorageException {
     if (change.action() == Change.HolderAction.PUBLISH) {
-      throw new Unsupported("a Lumeo pool has no nodes; use a cluster");
+      throw new Unsupported(Message.of("a Lumeo pool has no nodes; use a cluster"));
     }
     var stored = state.storedHolders(PoolChangeValidator.requireVolume(state, change.volume()));
     return builder
@@ -541,8 +553,8 @@ final class PoolPlanner {
     var volume = PoolChangeValidator.requireVolume(state, change.volume());
     if (!change.active()) {
       throw new Unsupported(
-          "cannot deactivate '%s': volumes in a Lumeo pool are always active"
-              .formatted(volume.name()));
+          Message.of(
+              "cannot deactivate '%s': volumes in a Lumeo pool are always active", volume.name()));
     }
     return builder.requireVolume(volume).note("'%s' is already active", volume.name());
   }

@@ -14,6 +14,7 @@ import static io.lumeo.storage.property.PropertyTable.ZERO_NEW_BLOCKS;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.property.AutoExtend;
 import io.lumeo.storage.property.DiscardPolicy;
@@ -113,16 +114,18 @@ public final class PoolProperties {
       throws InvalidArgument {
     if (wanted.get(LOW_WATER) > dataBytes) {
       throw new InvalidArgument(
-          "a low-water mark of %s exceeds the pool size of %s"
-              .formatted(HumanFormat.bytes(wanted.get(LOW_WATER)), HumanFormat.bytes(dataBytes)));
+          Message.of(
+              "a low-water mark of %s exceeds the pool size of %s",
+              HumanFormat.bytes(wanted.get(LOW_WATER)), HumanFormat.bytes(dataBytes)));
     }
     var maximum = wanted.get(AUTO_EXTEND).limitBytes();
     if (maximum.isPresent()
         && maximum.get() < dataBytes
         && !maximum.equals(growth(now.autoExtension()).limitBytes())) {
       throw new InvalidArgument(
-          "the data size of %s already exceeds the auto-extend maximum of %s; use a larger maximum"
-              .formatted(HumanFormat.bytes(dataBytes), HumanFormat.bytes(maximum.get())));
+          Message.of(
+              "the data size of %s already exceeds the auto-extend maximum of %s; use a larger maximum",
+              HumanFormat.bytes(dataBytes), HumanFormat.bytes(maximum.get())));
     }
   }
 
@@ -148,7 +151,8 @@ public final class PoolProperties {
           new AutoExtendConfig(new AutoExtendConfig.Proportional(threshold, step), maximum);
       case AutoExtend.BySize(var threshold, _, _) when threshold != null ->
           throw new StorageException.Unsupported(
-              "by itself, a pool adds a fixed step only at its low-water mark; omit the threshold");
+              Message.of(
+                  "by itself, a pool adds a fixed step only at its low-water mark; omit the threshold"));
       case AutoExtend.BySize(_, var step, _) -> new AutoExtendConfig(step, maximum);
     };
   }

@@ -3,6 +3,7 @@ package io.lumeo.pools;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.BeginCopy;
@@ -39,7 +40,7 @@ record PoolReplicationPlanner(PoolState state, PoolPlanBuilder builder) {
   private static void requireZeroing(PoolSummary pool) throws Refused {
     if (!pool.options().zeroNewBlocks()) {
       throw new Refused(
-          "the pool does not zero new blocks, so a copy could expose deleted data",
+          Message.of("the pool does not zero new blocks, so a copy could expose deleted data"),
           RemedyAction.ENABLE_ZEROING.of().withInstruction("enable zeroing: {command}"));
     }
   }
@@ -54,7 +55,7 @@ record PoolReplicationPlanner(PoolState state, PoolPlanBuilder builder) {
     }
     if (!volume.isSnapshot()) {
       builder.step(
-          "convert '%s' to a snapshot".formatted(volume.name()),
+          Message.of("convert '%s' to a snapshot", volume.name()),
           new PoolAction.Freeze(state.uuid(volume), volume.name()));
     }
     if (complete) {

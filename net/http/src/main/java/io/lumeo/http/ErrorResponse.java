@@ -1,11 +1,15 @@
 package io.lumeo.http;
 
+import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// An error response: RFC 9457, `application/problem+json`.
 ///
@@ -15,6 +19,8 @@ import java.util.List;
 /// @param detail a one-line message with the cause and the remedies
 /// @param code the machine-readable error code
 /// @param reason the detail without the text of the remedies
+/// @param messages the reason and then each remedy, for translation; null if the reason has no
+///   template
 public record ErrorResponse(
     String type,
     String title,
@@ -22,7 +28,8 @@ public record ErrorResponse(
     String detail,
     ProblemCode code,
     String reason,
-    List<Remedy> remedies) {
+    List<Remedy> remedies,
+    @OmitIfNull @Nullable List<Message> messages) {
   public static final String MEDIA_TYPE = "application/problem+json";
   private static final String TYPE_PREFIX = "urn:lumeo:problem:";
 
@@ -31,6 +38,10 @@ public record ErrorResponse(
   }
 
   public static ErrorResponse of(Problem problem) {
+    return of(problem, Message.verbatim(problem.detail()));
+  }
+
+  private static ErrorResponse of(Problem problem, Message reason) {
     var code = problem.code();
     return new ErrorResponse(
         TYPE_PREFIX + code.id(),
@@ -39,13 +50,17 @@ public record ErrorResponse(
         problem.message(),
         code,
         problem.detail(),
-        problem.remedies());
+        problem.remedies(),
+        reason.template() == null
+            ? null
+            : Stream.concat(Stream.of(reason), problem.remedies().stream().map(Remedy::message))
+                .toList());
   }
 
   /// Converts a failure. The text of internal errors is not shown: it belongs in the log.
   public static ErrorResponse of(Throwable failure) {
     return switch (failure) {
-      case ProblemDescribingException known -> of(known.problem());
+      case ProblemDescribingException known -> of(known.problem(), known.reason());
 
       case IOException e -> of(ProblemDescribingException.problemOf(e));
       default -> of(ProblemCode.INTERNAL, "internal server error; see the server's log");
@@ -77,6 +92,6 @@ public record ErrorResponse(
 
   /// Returns a copy with a more specific status than that of its code.
   public ErrorResponse withStatus(int other) {
-    return new ErrorResponse(type, title, other, detail, code, reason, remedies);
+    return new ErrorResponse(type, title, other, detail, code, reason, remedies, messages);
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.forecasts;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -22,8 +23,8 @@ public record OverProvisioningRatio(
   /// Whether a volume may be made, and why not.
   ///
   /// @param reason one sentence; empty when admitted
-  public record Admission(boolean admitted, String reason) {
-    private static final Admission ADMITTED = new Admission(true, "");
+  public record Admission(boolean admitted, Message reason) {
+    private static final Admission ADMITTED = new Admission(true, Message.verbatim(""));
   }
 
   /// Sums the virtual sizes in `pool`.
@@ -79,25 +80,23 @@ public record OverProvisioningRatio(
     if (after > limit) {
       return new Admission(
           false,
-          String.format(
-              Locale.ROOT,
-              "the pool's volumes could grow to %.2f times its maximum size of %s, above"
-                  + " the limit of %.2f; extend the pool, or remove volumes",
-              after,
+          Message.of(
+              "the pool's volumes could grow to %s times its maximum size of %s, above"
+                  + " the limit of %s; extend the pool, or remove volumes",
+              String.format(Locale.ROOT, "%.2f", after),
               HumanFormat.bytes(reachableBytes),
-              limit));
+              String.format(Locale.ROOT, "%.2f", limit)));
     }
     var minFree = Math.max(minFreeRatio * Math.min(sizeBytes, reachableBytes), dayGrowthBytes);
     if (freeBytes < minFree) {
       return new Admission(
           false,
-          String.format(
-              Locale.ROOT,
-              "the pool has only %s free but needs %s (%.0f %% of its size, or one day's"
+          Message.of(
+              "the pool has only %s free but needs %s (%d %% of its size, or one day's"
                   + " growth); extend it, or free space",
               HumanFormat.bytes(freeBytes),
               HumanFormat.bytes((long) minFree),
-              minFreeRatio * 100));
+              Math.round(minFreeRatio * 100)));
     }
     return Admission.ADMITTED;
   }

@@ -272,9 +272,9 @@ class CapacityTest {
   @Test
   void admitsVolumeWithinLimits() {
     assertThat(promised().admit(2500, 300, 0, 2, 0.2).admitted()).isTrue();
-    assertThat(promised().admit(2600, 300, 0, 2, 0.2).reason())
+    assertThat(promised().admit(2600, 300, 0, 2, 0.2).reason().text())
         .contains("could grow to 2.05 times", "the limit of 2.00");
-    assertThat(promised().admit(1, 199, 0, 2, 0.2).reason())
+    assertThat(promised().admit(1, 199, 0, 2, 0.2).reason().text())
         .contains(
             "the pool has only 199 B free but needs 200 B",
             "20 % of its size, or one day's growth");

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.filesystem.FileSystemSuperblock;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
@@ -60,7 +61,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
   }
 
   /// A rollback brings back the snapshot's LUKS header, and so its keys.
-  private Optional<String> keyWarning(Change.RollBack change) throws StorageException {
+  private Optional<Message> keyWarning(Change.RollBack change) throws StorageException {
     var inventory = driver.inventory(InventoryScope.of(change));
     var volume = inventory.volume(change.volume()).orElse(null);
     var snapshot = inventory.volume(change.snapshot()).orElse(null);
@@ -72,11 +73,14 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
       return VolumeKeys.of(driver, snapshot)
           .filter(keys -> current.filter(keys::differFrom).isPresent())
           .map(keys ->
-              "'%s' then needs %s; change its key again afterwards, or mounting it fails, also at boot"
-                  .formatted(volume.name(), keys.describe(SnapshotCopier.takenAt(snapshot))));
+              Message.of(
+                  "'%s' then needs %s; change its key again afterwards, or mounting it fails, also at boot",
+                  volume.name(), keys.describe(SnapshotCopier.takenAt(snapshot))));
     } catch (StorageException unreadable) {
       return Optional.of(
-          "cannot tell whether the current key opens the snapshot: " + unreadable.getMessage());
+          Message.of(
+              "cannot tell whether the current key opens the snapshot: %s",
+              unreadable.getMessage()));
     }
   }
 
@@ -87,7 +91,8 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
         .filter(it -> VolumeTags.isEncrypted(it.tags()))
         .isPresent()) {
       throw new StorageException.Refused(
-          "cannot shrink an encrypted volume, because the size of its content is hidden; copy its files to a smaller volume");
+          Message.of(
+              "cannot shrink an encrypted volume, because the size of its content is hidden; copy its files to a smaller volume"));
     }
     if (change.sizeBytes() < FileSystemSuperblock.BYTES) {
       return;
@@ -107,8 +112,9 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
     }
     if (neededBytes > change.sizeBytes()) {
       throw new StorageException.Refused(
-          "cannot shrink the volume to %s: its file system has %s"
-              .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(neededBytes)),
+          Message.of(
+              "cannot shrink the volume to %s: its file system has %s",
+              HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(neededBytes)),
           RemedyAction.ATTACH_VOLUME
               .of()
               .withInstruction(

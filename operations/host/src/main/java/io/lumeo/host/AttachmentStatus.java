@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.FileSystemInfo;
@@ -28,10 +29,10 @@ public record AttachmentStatus(
   }
 
   /// Describes the attachment: `'db' is mounted at /srv/db`, or `'db' is attached as /dev/nbd0`.
-  public String description() {
+  public Message description() {
     return fileSystem == null
-        ? "'%s' is attached as %s".formatted(attachment.displayName(), device)
-        : "'%s' is mounted at %s".formatted(attachment.displayName(), fileSystem.mountPoint());
+        ? Message.of("'%s' is attached as %s", attachment.displayName(), device)
+        : Message.of("'%s' is mounted at %s", attachment.displayName(), fileSystem.mountPoint());
   }
 
   /// Returns the remedy that ends the attachment, from any working directory.

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.kernel.KernelDevices;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
@@ -20,7 +21,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /// Plans and applies the growth and trimming of one attached volume. The driver only extends the
 /// volume. The other steps can be repeated, so they need no journal.
@@ -44,70 +44,62 @@ record FileSystemChangeExecutor(
     }
     var inventory = driver.inventory(InventoryScope.of(uuid()));
     var pool = inventory.pool(volume(inventory).pool()).orElseThrow();
+    var empty =
+        new Plan(
+            ids.get().text(),
+            driver.name(),
+            change,
+            pool.uuid(),
+            pool.sequence(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
     boolean trims = change instanceof Change.Trim;
     if (trims
         && status.attachment().decrypts()
         && !KernelDevices.isMapped(Path.of(status.device()))) {
       // Not an error, so that a policy can trim all volumes.
-      var note =
-          "'%s' is not trimmed: QEMU decrypts it, and passes no discards; mount it again on a host with dm-crypt"
-              .formatted(status.attachment().displayName());
-      return new Plan(
-          ids.get().text(),
-          driver.name(),
-          change,
-          pool.uuid(),
-          pool.sequence(),
-          List.of(),
-          List.of(),
-          List.of(),
-          List.of(note));
+      return empty.withNote(
+          Message.of(
+              "'%s' is not trimmed: QEMU decrypts it, and passes no discards; mount it again on a host with dm-crypt",
+              status.attachment().displayName()));
     }
-    var verb = trims ? "trim" : "grow";
+    var verb = Message.of(trims ? "trim" : "grow");
     require(verb, trims ? writeObstacle() : growthObstacle());
     if (trims && pool.properties().get(PropertyTable.DISCARD) == DiscardPolicy.IGNORE) {
       throw new StorageException.Refused(
-          "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
-              .formatted(pool.name()));
+          Message.of(
+              "%s ignores discards, so a trim would free nothing; set its discards to passdown first",
+              pool.name()));
     }
-    var step =
-        new Plan.Step(
-            "%s the file system at %s".formatted(verb, status.mountPoints().getFirst()),
-            List.of(),
-            List.of());
-    return new Plan(
-        ids.get().text(),
-        driver.name(),
-        change,
-        pool.uuid(),
-        pool.sequence(),
-        List.of(status.description()),
-        List.of(step),
-        List.of(
-            trims
-                ? "the file system at %s is trimmed".formatted(status.mountPoints().getFirst())
-                : filled()),
-        List.of());
+    var mountPoint = status.mountPoints().getFirst();
+    return empty
+        .withPreconditions(List.of(status.description().text()))
+        .withFirstStep(Message.of("%s the file system at %s", verb, mountPoint))
+        .withEffect(trims ? Message.of("the file system at %s is trimmed", mountPoint) : filled());
   }
 
   Plan planExtension(Change.ExtendVolume change, Planner planner) throws StorageException {
     if (change.fileSystem() == Change.FileSystemResize.GROW) {
-      require("grow", growthObstacle());
+      require(Message.of("grow"), growthObstacle());
     }
     var plan = planner.plan(volumeOnly(change)).withChange(change);
     if (plan.isEmpty()) {
       return plan;
     }
     if (growsFileSystem(change)) {
-      return plan.withExpectedAndNotes(
-          Stream.concat(plan.expected().stream(), Stream.of(filled())).toList(), List.of());
+      return plan.withEffect(filled()).withNotes(List.of());
     }
     if (status.fileSystem() != null && change.fileSystem() != Change.FileSystemResize.LEAVE) {
       return plan.withWarning(
-          "the file system keeps its size until its next mount: " + growthObstacle().orElseThrow());
+          Message.of(
+              "the file system keeps its size until its next mount: %s",
+              growthObstacle().orElseThrow()));
     }
     return deviceObstacle()
-        .map(reason -> plan.withWarning("%s keeps its size: %s".formatted(status.device(), reason)))
+        .map(reason ->
+            plan.withWarning(Message.of("%s keeps its size: %s", status.device(), reason)))
         .orElse(plan);
   }
 
@@ -156,54 +148,57 @@ record FileSystemChangeExecutor(
                   e.getMessage()),
           e);
     }
-    return grows ? outcome.withEffect(filled()) : outcome;
+    return grows ? outcome.withEffect(filled().text()) : outcome;
   }
 
   private boolean growsFileSystem(Change.ExtendVolume change) {
     return change.fileSystem() != Change.FileSystemResize.LEAVE && growthObstacle().isEmpty();
   }
 
-  private void require(String verb, Optional<String> obstacle) throws StorageException {
+  private void require(Message verb, Optional<Message> obstacle) throws StorageException {
     if (obstacle.isPresent()) {
       var message =
-          "cannot %s the file system of '%s': %s"
-              .formatted(verb, status.attachment().displayName(), obstacle.get());
+          Message.of(
+              "cannot %s the file system of '%s': %s",
+              verb, status.attachment().displayName(), obstacle.get());
       throw status.controllable()
           ? new StorageException.Refused(message)
           : new StorageException.Denied(message);
     }
   }
 
-  private Optional<String> growthObstacle() {
-    return writeObstacle().or(() -> Optional.ofNullable(status.growthObstacle()));
+  private Optional<Message> growthObstacle() {
+    return writeObstacle()
+        .or(() -> Optional.ofNullable(status.growthObstacle()).map(Message::verbatim));
   }
 
-  private Optional<String> writeObstacle() {
+  private Optional<Message> writeObstacle() {
     return deviceObstacle()
         .or(() ->
             status.is(FileSystemInfo.MountState.READ_WRITE)
                 ? Optional.empty()
-                : Optional.of("it is not mounted writable"));
+                : Optional.of(Message.of("it is not mounted writable")));
   }
 
-  private Optional<String> deviceObstacle() {
+  private Optional<Message> deviceObstacle() {
     if (!status.controllable()) {
-      return Optional.of("this requires root or the root helper; use sudo");
+      return Optional.of(Message.of("this requires root or the root helper; use sudo"));
     }
     return Optional.ofNullable(status.fileSystem())
         .map(FileSystemInfo::problem)
-        .or(status.attachment().source()::serverProblem);
+        .or(status.attachment().source()::serverProblem)
+        .map(Message::verbatim);
   }
 
-  private String filled() {
-    return "the file system at %s fills the volume".formatted(status.mountPoints().getFirst());
+  private Message filled() {
+    return Message.of("the file system at %s fills the volume", status.mountPoints().getFirst());
   }
 
   private Volume volume(Inventory inventory) throws StorageException {
     return inventory
         .volume(uuid())
         .orElseThrow(
-            () -> new StorageException.NotFound("volume %s does not exist".formatted(uuid())));
+            () -> new StorageException.NotFound(Message.of("volume %s does not exist", uuid())));
   }
 
   private String uuid() {

@@ -3,6 +3,7 @@ package io.lumeo.host;
 import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FstabFile;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -241,15 +242,15 @@ public record PersistentMounts(FstabFile fstab) {
   }
 
   /// The warning for deleting a volume, if it is mounted at boot.
-  Optional<String> warningFor(String uuid) throws StorageException {
+  Optional<Message> warningFor(String uuid) throws StorageException {
     try {
       return of(uuid, Optional.empty())
           .map(entry ->
-              "%s mounts %s at boot, which will fail; correct that line, or remove it with '%s'"
-                  .formatted(
-                      fstab.file(),
-                      entry.source(),
-                      RemedyAction.REMOVE_PERSISTENT_MOUNT.of(entry.target()).command()));
+              Message.of(
+                  "%s mounts %s at boot, which will fail; correct that line, or remove it with '%s'",
+                  fstab.file(),
+                  entry.source(),
+                  RemedyAction.REMOVE_PERSISTENT_MOUNT.of(entry.target()).command()));
     } catch (AccessDeniedException _) {
       return Optional.empty(); // only a hint is lost
     } catch (IOException e) {

@@ -3,6 +3,7 @@ package io.lumeo.host;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
@@ -43,7 +44,7 @@ record SnapshotFreezer(
   Plan markUnfreezable(Plan plan, FileSystemChangeExecutor.Planner planner)
       throws StorageException {
     var snapshots = new ArrayList<Change.CreateSnapshot>();
-    var warnings = new ArrayList<String>();
+    var warnings = new ArrayList<Message>();
     for (var snapshot : snapshotsOf(plan.change())) {
       var volume = inUse.get(snapshot.volume());
       var tags = new TreeSet<>(snapshot.tags());
@@ -54,8 +55,9 @@ record SnapshotFreezer(
           && attachments.find(snapshot.volume()::equals).isEmpty()) {
         tags.add(VolumeTags.CRASH_CONSISTENT);
         warnings.add(
-            warning(
-                "snapshot", volume.name(), "Lumeo cannot freeze the client that uses the volume"));
+            Message.of(
+                "the snapshot of '%s' is only crash-consistent: Lumeo cannot freeze the client that uses the volume",
+                volume.name()));
       }
       snapshots.add(snapshot.withTags(tags));
     }
@@ -67,7 +69,7 @@ record SnapshotFreezer(
             plan.change() instanceof Change.CreateSnapshot
                 ? snapshots.getFirst()
                 : new Change.CreateSnapshots(snapshots));
-    return marked.withWarning(String.join("; ", warnings));
+    return marked.withWarning(Message.join(Message.of("; "), warnings));
   }
 
   /// Applies any plan, and freezes the volumes that it snapshots or clones.

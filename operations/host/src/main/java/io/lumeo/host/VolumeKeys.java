@@ -3,6 +3,7 @@ package io.lumeo.host;
 import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.filesystem.LuksKeyRegistry;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
@@ -47,18 +48,22 @@ public record VolumeKeys(LuksHeader header, Set<ByteBuffer> salts) {
   }
 
   /// Names the key of a snapshot or backup, as far as this host knows it.
-  public String describe(Instant takenAt) {
+  public Message describe(Instant takenAt) {
     var key =
-        "the key that the volume had at %s, not its current key"
-            .formatted(takenAt.truncatedTo(ChronoUnit.SECONDS));
+        Message.of(
+            "the key that the volume had at %s, not its current key",
+            takenAt.truncatedTo(ChronoUnit.SECONDS));
     try {
       var files =
           LuksKeyRegistry.SYSTEM.findAll(header).stream()
-              .map(file -> Files.exists(file) ? file.toString() : file + ", which is gone")
+              .map(file ->
+                  Files.exists(file)
+                      ? Message.verbatim(file.toString())
+                      : Message.of("%s, which is gone", file))
               .toList();
       return files.isEmpty()
           ? key
-          : "%s (this host has used: %s)".formatted(key, String.join("; ", files));
+          : Message.of("%s (this host has used: %s)", key, Message.join(Message.of("; "), files));
     } catch (IOException _) {
       return key; // only a hint is lost
     }

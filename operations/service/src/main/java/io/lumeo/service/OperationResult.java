@@ -3,6 +3,7 @@ package io.lumeo.service;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Plan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ public record OperationResult(
     String verb,
     String object,
     Status status,
-    String message,
+    Message description,
     List<List<String>> commands,
     @Nullable StorageException cause) {
   /// How an operation ended.
@@ -36,7 +37,16 @@ public record OperationResult(
   }
 
   public OperationResult(String host, String object, Status status, String message) {
-    this(host, "", object, status, message, List.of(), null);
+    this(host, object, status, Message.verbatim(message));
+  }
+
+  public OperationResult(String host, String object, Status status, Message description) {
+    this(host, "", object, status, description, List.of(), null);
+  }
+
+  /// Returns the English text of the description.
+  public String message() {
+    return description.text();
   }
 
   public static List<OperationResult> of(String host, JobRunReport report) {
@@ -57,7 +67,7 @@ public record OperationResult(
             ? plan.steps().stream().map(Plan.Step::arguments).toList()
             : List.<List<String>>of();
     var cause = result instanceof JobActionResult.Failed failed ? failed.cause() : null;
-    return new OperationResult(host, "", object, status, result.message(), commands, cause);
+    return new OperationResult(host, "", object, status, result.description(), commands, cause);
   }
 
   public static OperationResult done(String host, String object, String message) {
@@ -69,6 +79,6 @@ public record OperationResult(
   }
 
   public OperationResult withVerb(String auditVerb) {
-    return new OperationResult(host, auditVerb, object, status, message, commands, cause);
+    return new OperationResult(host, auditVerb, object, status, description, commands, cause);
   }
 }

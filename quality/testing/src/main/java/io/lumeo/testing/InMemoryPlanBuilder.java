@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
@@ -103,11 +103,11 @@ final class InMemoryPlanBuilder extends PlanBuilder<InMemoryPlanner.Effect, InMe
   @Override
   protected InMemoryPlanBuilder remove(String uuid) throws NotFound {
     return step(
-        "remove %s permanently".formatted(content(uuid).name), () -> store.volumes.remove(uuid));
+        Message.verbatim("remove %s permanently".formatted(content(uuid).name)),
+        () -> store.volumes.remove(uuid));
   }
 
-  private InMemoryPlanBuilder step(String title, Runnable action) {
-    return addStep(
-        new InMemoryPlanner.Effect(title, action), new Plan.Step(title, List.of(), List.of()));
+  private InMemoryPlanBuilder step(Message title, Runnable action) {
+    return addStep(new InMemoryPlanner.Effect(title.text(), action), title, List.of(), List.of());
   }
 }

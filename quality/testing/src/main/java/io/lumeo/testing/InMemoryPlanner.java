@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
@@ -83,7 +84,8 @@ final class InMemoryPlanner {
   }
 
   private DriverCapabilities capabilities() {
-    return DriverCapabilities.of(store.system, EnumSet.complementOf(EnumSet.copyOf(store.lacking)));
+    return DriverCapabilities.of(
+        Message.verbatim(store.system), EnumSet.complementOf(EnumSet.copyOf(store.lacking)));
   }
 
   // --- lookups

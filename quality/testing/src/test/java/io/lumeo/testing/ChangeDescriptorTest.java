@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.plan.Change;
@@ -31,7 +32,8 @@ class ChangeDescriptorTest {
   @Test
   void aDriverRefusesExactlyTheChangesThatRequireWhatItLacks() throws Exception {
     for (var lacking : StorageCapability.values()) {
-      var driver = DriverCapabilities.of("rack", EnumSet.complementOf(EnumSet.of(lacking)));
+      var driver =
+          DriverCapabilities.of(Message.of("rack"), EnumSet.complementOf(EnumSet.of(lacking)));
       for (var change : RecordSamples.of(Change.class)) {
         if (change.descriptor().requiredCapabilities().contains(lacking)) {
           assertThatThrownBy(() -> driver.check(change))
@@ -65,8 +67,8 @@ class ChangeDescriptorTest {
   void aDriverCanNameAnAlternative() {
     var remedy = RemedyAction.CHECK_POOL.of();
     var driver =
-        DriverCapabilities.of("rack", Set.of())
-            .refusing(StorageCapability.REPAIR_METADATA, "stop the rack first", remedy);
+        DriverCapabilities.of(Message.of("rack"), Set.of())
+            .refusing(StorageCapability.REPAIR_METADATA, Message.of("stop the rack first"), remedy);
 
     assertThatThrownBy(() -> driver.check(new Change.RepairPoolMetadata("pool")))
         .isInstanceOfSatisfying(

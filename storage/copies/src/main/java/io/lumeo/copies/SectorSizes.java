@@ -1,6 +1,7 @@
 package io.lumeo.copies;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -41,14 +42,15 @@ public record SectorSizes(int contentBytes, int targetBytes) {
   }
 
   /// A warning if the sizes differ.
-  public List<String> warnings() {
+  public List<Message> warnings() {
     return contentBytes == targetBytes
         ? List.of()
         : List.of(
-            ("the source has %1$d-byte sectors and the target has %2$d-byte sectors, so a"
+            Message.of(
+                "the source has %1$d-byte sectors and the target has %2$d-byte sectors, so a"
                     + " file system or partition table may not work on the target; attach the copy"
                     + " with 'losetup --sector-size %1$d' (Lumeo does this automatically when it"
-                    + " verifies a copy or restores files)")
-                .formatted(contentBytes, targetBytes));
+                    + " verifies a copy or restores files)",
+                contentBytes, targetBytes));
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
@@ -100,7 +101,7 @@ public final class SnapshotCopier {
       throws StorageException {
     var snapshot = sourceInventory.volume(uuid).orElseThrow(() -> notFound(source, uuid));
     checkImmutable(sourceInventory, snapshot);
-    VolumeDamage.checkIntact("copy", sourceInventory.displayNameOf(snapshot), snapshot);
+    VolumeDamage.checkIntact(Message.of("copy"), sourceInventory.displayNameOf(snapshot), snapshot);
     var pairs =
         pairs(snapshot, pool, sourceInventory, targetInventory)
             .filter(SnapshotCopyPair::isReadOnly)
@@ -367,7 +368,7 @@ public final class SnapshotCopier {
     private String beginOrResume(SnapshotCopyPreview proposal, TargetSpaceChecker targetSpace)
         throws StorageException {
       var sectors = SectorSizes.of(source, proposal.snapshot(), target, request.pool());
-      warnings.addAll(sectors.warnings());
+      warnings.addAll(Message.texts(sectors.warnings()));
       if (proposal.resumable().isPresent()) {
         var incomplete = proposal.resumable().get();
         // Keep the name if it must start over. A policy's tags record the requested name, and a

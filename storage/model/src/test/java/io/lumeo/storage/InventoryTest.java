@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.PoolTraits.SpaceSharing;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
@@ -187,7 +188,9 @@ public class InventoryTest {
   void aDataLossWarningUsesTheFormerName() {
     var tags = new TreeSet<>(Set.of(VolumeTags.trash("web")));
     var trashed = volume("t-1", "trash-1", Volume.Kind.THIN, null).withTags(tags);
-    assertThat(DataLossWarning.of(new Change.Purge("t-1"), names(trashed).inventory()))
+    assertThat(
+            DataLossWarning.of(new Change.Purge("t-1"), names(trashed).inventory())
+                .map(Message::text))
         .contains("vg0/web will be permanently deleted");
   }
 

@@ -1,11 +1,15 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.http.CallerIdentity;
+import io.lumeo.problem.Message;
 import io.lumeo.service.ChangeSetResult;
+import io.lumeo.storage.plan.DataLossWarning;
 import io.lumeo.storage.plan.PlanView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The result of a change to a system, or of its dry run.
 ///
@@ -14,13 +18,15 @@ import java.util.List;
 /// @param created the UUIDs of the new volumes
 /// @param effects the completed effects
 /// @param pending the deferred effects and their triggers
+/// @param messages the texts of the plan with their templates, in any order, for translation
 public record ChangeResultView(
     PlanView plan,
     Result result,
     List<String> volumes,
     List<String> created,
     List<String> effects,
-    List<String> pending) {
+    List<String> pending,
+    List<Message> messages) {
 
   /// The outcome of a change.
   public enum Result {
@@ -37,20 +43,27 @@ public record ChangeResultView(
 
   static ChangeResultView of(ChangeSetResult report, CallerIdentity caller, Instant begunAt) {
     var ended = report.results().getFirst();
-    var plan = ended.view();
+    var described = ended.plan();
     // A token restricted to some volumes must not see policies.
     if (!report.deselections().isEmpty() && caller.canAccess(List.of("policies"))) {
-      var notes = new ArrayList<>(plan.notes());
+
       for (var lost : report.deselections()) {
-        notes.add(
-            ("policy '%s' selects volumes by name and will not snapshot '%s'; update the"
-                    + " policy's volumes")
-                .formatted(lost.policy(), lost.newName()));
+        described =
+            described.withNote(
+                Message.of(
+                    "policy '%s' selects volumes by name and will not snapshot '%s'; update the"
+                        + " policy's volumes",
+                    lost.policy(), lost.newName()));
       }
-      plan = plan.withNotes(notes);
     }
+    var plan = new ChangeResult(described, ended.inventory(), ended.outcome()).view();
+    var loss = ended.inventory().flatMap(seen -> DataLossWarning.of(ended.plan().change(), seen));
+    var messages =
+        Stream.concat(Stream.ofNullable(described.messages()).flatMap(List::stream), loss.stream())
+            .toList();
     if (ended.outcome().isEmpty()) {
-      return new ChangeResultView(plan, Result.DRY_RUN, List.of(), List.of(), List.of(), List.of());
+      return new ChangeResultView(
+          plan, Result.DRY_RUN, List.of(), List.of(), List.of(), List.of(), messages);
     }
     var outcome = ended.outcome().get();
     var created = new ArrayList<>(outcome.volumes());
@@ -70,6 +83,7 @@ public record ChangeResultView(
         outcome.volumes(),
         created,
         outcome.effects(),
-        outcome.pending());
+        outcome.pending(),
+        messages);
   }
 }

@@ -12,6 +12,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.UserRole;
+import io.lumeo.problem.Message;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.backup.MigrationService;
 import io.lumeo.service.backup.MigrationService.CancelledMigration;
@@ -210,7 +211,8 @@ final class MigrationEndpoints implements EndpointGroup {
             migration.source().name().text(),
             OperationResultView.Result.DRY_RUN,
             summary,
-            List.of()));
+            List.of(),
+            Message.verbatim(summary)));
   }
 
   private MigrationService service(RequestContext call) throws IOException {

@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.problem.Message;
 import io.lumeo.service.OperationResult;
 import java.util.List;
 
@@ -8,13 +9,15 @@ import java.util.List;
 /// @param host the system's name
 /// @param verb the audit verb, such as `snapshot.create`
 /// @param commands the argument vectors of a dry run; otherwise empty
+/// @param message the reason with its template, for translation
 public record OperationResultView(
     String host,
     String verb,
     String object,
     Result result,
     String reason,
-    List<List<String>> commands) {
+    List<List<String>> commands,
+    Message message) {
 
   /// The outcome of an operation.
   public enum Result {
@@ -40,7 +43,8 @@ public record OperationResultView(
         done.object(),
         result,
         done.message(),
-        done.commands());
+        done.commands(),
+        done.description());
   }
 
   static List<OperationResultView> ofPolicy(List<OperationResult> results) {

@@ -6,6 +6,7 @@ import io.lumeo.block.holder.VolumeHolder.Guest;
 import io.lumeo.block.holder.VolumeHolder.KubernetesNode;
 import io.lumeo.block.holder.VolumeHolder.LocalAttachment;
 import io.lumeo.block.holder.VolumeHolder.RemoteGuest;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import java.util.Comparator;
 import java.util.List;
@@ -70,8 +71,9 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
     requireUnused(volume);
     if (!entries.isEmpty()) {
       throw new StorageException.Busy(
-          "the detached guest %s could reconnect to a later volume named '%s'"
-              .formatted(entries.getFirst().name(), volume),
+          Message.of(
+              "the detached guest %s could reconnect to a later volume named '%s'",
+              entries.getFirst().name(), volume),
           RemedyAction.DETACH_VOLUME
               .of(volume)
               .withInstruction("stop that guest, and run '{command} --unblock'"));
@@ -181,11 +183,11 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
     var writers = select(it -> it.access() == Access.WRITER);
     if (holder.access() == Access.READER) {
       throw new StorageException.Denied(
-          "this client may only read, because %s; connect it again when the volume is free"
-              .formatted(
-                  writers.isEmpty()
-                      ? "'%s' had another writer".formatted(volume)
-                      : describe(volume, writers)));
+          Message.of(
+              "this client may only read, because %s; connect it again when the volume is free",
+              writers.isEmpty()
+                  ? Message.of("'%s' had another writer", volume)
+                  : describe(volume, writers)));
     }
     if (holder.access() == Access.STANDBY) {
       requireNone(volume, writers);
@@ -236,8 +238,9 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   /// The error for the I/O of a holder that has lost its entry or is blocked.
   public static StorageException detached(String volume) {
     return new StorageException.Denied(
-        "'%s' was detached from this client by force, or taken over; stop the client, and see the volume's holders"
-            .formatted(volume));
+        Message.of(
+            "'%s' was detached from this client by force, or taken over; stop the client, and see the volume's holders",
+            volume));
   }
 
   private static boolean isNodeOf(VolumeHolder node, VolumeHolder attachment) {
@@ -256,8 +259,9 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
     if (holder.access() != Access.WRITER
         && (entries.size() >= MAX_PASSIVE || own >= MAX_PASSIVE_PER_CLIENT)) {
       throw new StorageException.Busy(
-          "'%s' has %d holders already, %d of them of this client; detach one first"
-              .formatted(volume, entries.size(), own));
+          Message.of(
+              "'%s' has %d holders already, %d of them of this client; detach one first",
+              volume, entries.size(), own));
     }
     return with(Stream.concat(entries.stream(), Stream.of(holder)).toList());
   }
@@ -283,9 +287,9 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
     }
   }
 
-  private static String describe(String volume, List<VolumeHolder> holders) {
-    return "'%s' is attached by %s"
-        .formatted(
-            volume, holders.stream().map(VolumeHolder::describe).collect(Collectors.joining(", ")));
+  private static Message describe(String volume, List<VolumeHolder> holders) {
+    return Message.of(
+        "'%s' is attached by %s",
+        volume, holders.stream().map(VolumeHolder::describe).collect(Collectors.joining(", ")));
   }
 }

@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
@@ -29,7 +30,8 @@ record ClusterChangeExecutor(
     var batch = builder.batch();
     if (batch.isPresent()) {
       describe(
-          masters.call(builder.description(), new ClusterAdminRequest.PreviewChange(batch.get())),
+          masters.call(
+              builder.description().text(), new ClusterAdminRequest.PreviewChange(batch.get())),
           builder);
     }
     return builder.plan(system, change, masters.uuid());
@@ -45,7 +47,7 @@ record ClusterChangeExecutor(
       throws StorageException {
     if (effect.refusal() != null) {
       throw new StorageException.Refused(
-          "could not %s: %s".formatted(builder.description(), effect.refusal()));
+          Message.of("could not %s: %s", builder.description(), effect.refusal()));
     }
     if (effect.eventualBytes() > 0) {
       builder.expect(
@@ -77,7 +79,7 @@ record ClusterChangeExecutor(
     }
     var builder = buildPlan(plan.change(), new PlanId(plan.id()), plan.sequence());
     plan.checkSameAs(builder.plan(system, plan.change(), plan.pool()));
-    progress.report(builder.description(), 0, 1);
+    progress.report(builder.description().text(), 0, 1);
     if (progress.isCancelled()) {
       throw new StorageException.Cancelled(
           "plan %s was stopped before it could %s".formatted(plan.id(), builder.description()));
@@ -105,7 +107,7 @@ record ClusterChangeExecutor(
   private void submit(ClusterPlanBuilder builder) throws StorageException {
     try {
       masters.call(
-          builder.description(),
+          builder.description().text(),
           new ClusterAdminRequest.Submit(builder.id().text(), builder.batch().orElseThrow()));
     } catch (StorageException.Unavailable unreachable) {
       throw new StorageException.TimedOut(

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Builds plans for a cluster. The masters apply a plan as one atomic batch, so a step is only a
 /// title.
-final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
+final class ClusterPlanBuilder extends PlanBuilder<Message, ClusterPlanBuilder> {
   private final VolumeLookup catalog;
   private final long sequence;
   private final List<ClusterVolumeChange> batch = new ArrayList<>();
@@ -101,7 +102,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     var name = volume.ref().name();
     return requireUnchangedTags(volume)
         .require("'%s' has %s", name, VolumeTags.describe(volume.tags()))
-        .step("permanently remove '%s'".formatted(name), new ClusterVolumeChange.Delete(uuid))
+        .step(Message.of("permanently remove '%s'", name), new ClusterVolumeChange.Delete(uuid))
         .expect("'%s' is removed", name)
         .note("this cannot be undone");
   }
@@ -124,11 +125,11 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   /// Adds a step that runs on the client.
-  ClusterPlanBuilder step(String title) {
-    return addStep(title, new Plan.Step(title, List.of(), List.of()));
+  ClusterPlanBuilder step(Message title) {
+    return addStep(title, title, List.of(), List.of());
   }
 
-  ClusterPlanBuilder step(String title, ClusterVolumeChange change) {
+  ClusterPlanBuilder step(Message title, ClusterVolumeChange change) {
     batch.add(change);
     return step(title);
   }
@@ -154,8 +155,8 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   }
 
   /// Describes the steps for error messages: `create volume 'db' of 1 GiB`.
-  String description() {
-    return String.join(", ", steps());
+  Message description() {
+    return Message.join(Message.of(", "), steps());
   }
 
   Plan plan(String system, Change change, String pool) {

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.DriverCapabilities;
@@ -20,14 +21,15 @@ import java.util.TreeSet;
 ///
 /// @param pool the cluster UUID
 record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder builder) {
-  private static final String NOT_MOUNTED =
-      "the volume is not mounted on this host; mount it, or extend only the volume and grow"
-          + " the file system where it is mounted";
-  private static final String NOT_EXTENSIBLE =
-      "a cluster's pool cannot be extended directly; add a disk or a datanode";
+  private static final Message NOT_MOUNTED =
+      Message.of(
+          "the volume is not mounted on this host; mount it, or extend only the volume and grow"
+              + " the file system where it is mounted");
+  private static final Message NOT_EXTENSIBLE =
+      Message.of("a cluster's pool cannot be extended directly; add a disk or a datanode");
   private static final DriverCapabilities CAPABILITIES =
       DriverCapabilities.of(
-              "a cluster",
+              Message.of("a cluster"),
               Set.of(
                   StorageCapability.THIN_SNAPSHOT,
                   StorageCapability.ATOMIC_SNAPSHOTS,
@@ -42,7 +44,8 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
           .refusing(StorageCapability.ADD_DEVICES, NOT_EXTENSIBLE)
           .refusing(
               StorageCapability.CLASSIC_SNAPSHOT,
-              "cluster snapshots are thin and need no copy-on-write store; omit the store size");
+              Message.of(
+                  "cluster snapshots are thin and need no copy-on-write store; omit the store size"));
 
   ClusterPlanner(String pool, ClusterPlanBuilder builder) {
     this(pool, builder.catalog(), builder);
@@ -112,7 +115,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
     builder
         .requireVolume(volume)
         .step(
-            "set %s for '%s' and its snapshots".formatted(text, volume.name()),
+            Message.of("set %s for '%s' and its snapshots", text, volume.name()),
             new ClusterVolumeChange.SetReplicas(volume.uuid(), counts))
         .expect("'%s' has %s", volume.name(), text);
     if (!counts.equals(old)) {
@@ -127,13 +130,16 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
     }
     if (counts.isBelowDefault()) {
       builder.warn(
-          "writes may now reach only one disk; set min-replicas=%d again as soon as possible"
-              .formatted(counts.defaultMinReplicas()));
+          Message.of(
+              "writes may now reach only one disk; set min-replicas=%d again as soon as possible",
+              counts.defaultMinReplicas()));
     } else if (counts.replicas() == 1 && old.replicas() > 1) {
-      builder.warn("with one replica, one disk failure destroys the volume and its snapshots");
+      builder.warn(
+          Message.of("with one replica, one disk failure destroys the volume and its snapshots"));
     } else if (counts.minReplicas() == 1 && old.minReplicas() > 1) {
       builder.warn(
-          "while a datanode is down, writes may now reach only one disk; set min-replicas=2 to make them wait instead");
+          Message.of(
+              "while a datanode is down, writes may now reach only one disk; set min-replicas=2 to make them wait instead"));
     }
   }
 
@@ -170,9 +176,9 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
     var present = builder.newVolumeUuid(name);
     return builder
         .step(
-            "roll '%s' back to '%s'".formatted(volume.name(), name),
+            Message.of("roll '%s' back to '%s'", volume.name(), name),
             new ClusterVolumeChange.Rollback(volume.uuid(), present))
-        .step("permanently remove '%s'".formatted(name), new ClusterVolumeChange.Delete(present))
+        .step(Message.of("permanently remove '%s'", name), new ClusterVolumeChange.Delete(present))
         .note("clients that are connected now lose access to the volume; new clients can connect");
   }
 
@@ -180,7 +186,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
     var volume = writable(change.volume());
     return builder
         .requireVolume(volume)
-        .step("deallocate the zeroed blocks of '%s'".formatted(volume.name()))
+        .step(Message.of("deallocate the zeroed blocks of '%s'", volume.name()))
         .note("the volume is unavailable to clients during the trim")
         .note(
             "to reclaim the space of deleted files, trim the volume on the host where it is mounted");

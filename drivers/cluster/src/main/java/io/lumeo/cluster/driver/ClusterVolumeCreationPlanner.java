@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -21,7 +22,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
   ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageException {
     if (change.keyFile() != null || change.externalOrigin() != null) {
       throw new StorageException.Unsupported(
-          "cluster volumes do not support key files or external origins");
+          Message.of("cluster volumes do not support key files or external origins"));
     }
     checkPool(change.pool());
 
@@ -39,8 +40,8 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
     var size = HumanFormat.bytes(sizeBytes);
     return builder
         .step(
-            "create volume '%s' of %s (%s)"
-                .formatted(name, size, ClusterVolumeOptions.format(options)),
+            Message.of(
+                "create volume '%s' of %s (%s)", name, size, ClusterVolumeOptions.format(options)),
             new ClusterVolumeChange.Create(
                 builder.newVolumeUuid(name), name, sizeBytes, options, tags))
         .expect("an empty volume '%s' of %s", name, size);
@@ -48,7 +49,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
 
   ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageException {
     var snapshots = new ArrayList<ClusterVolumeChange.SnapshotSpec>();
-    var title = "take %d snapshots at one point in time".formatted(changes.size());
+    var title = Message.of("take %d snapshots at one point in time", changes.size());
     for (var change : changes) {
       var origin = volumes.get(change.volume());
       var name = change.name();
@@ -62,7 +63,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
               naming.tags()));
       builder.requireVolume(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
       if (changes.size() == 1) {
-        title = "take snapshot '%s' of '%s'".formatted(name, origin.name());
+        title = Message.of("take snapshot '%s' of '%s'", name, origin.name());
       }
     }
     return builder.step(title, new ClusterVolumeChange.Snapshot(snapshots));
@@ -84,7 +85,8 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
         tags);
     if (!options.counts().equals(source.options().counts())) {
       builder.step(
-          "set %s for '%s'".formatted(ClusterVolumeOptions.format(options.counts()), change.name()),
+          Message.of(
+              "set %s for '%s'", ClusterVolumeOptions.format(options.counts()), change.name()),
           new ClusterVolumeChange.SetReplicas(
               builder.newVolumeUuid(change.name()), options.counts()));
     }
@@ -97,7 +99,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
     return builder
         .requireVolume(source)
         .step(
-            "clone '%s' as '%s'".formatted(source.name(), name),
+            Message.of("clone '%s' as '%s'", source.name(), name),
             new ClusterVolumeChange.Clone(
                 source.uuid(), builder.newVolumeUuid(name), name, thick, tags));
   }
@@ -132,8 +134,8 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
     return builder
         .step(
             volume.snapshot()
-                ? "change the tags of '%s'".formatted(volume.name())
-                : "convert '%s' to a snapshot".formatted(volume.name()),
+                ? Message.of("change the tags of '%s'", volume.name())
+                : Message.of("convert '%s' to a snapshot", volume.name()),
             new ClusterVolumeChange.Update(
                 volume.uuid(),
                 null,
@@ -147,7 +149,7 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
   private void checkPool(String uuid) throws StorageException.NotFound {
     if (!pool.equals(uuid)) {
       throw new StorageException.NotFound(
-          "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
+          Message.of("pool %s does not exist", HumanFormat.sanitize(uuid)));
     }
   }
 }

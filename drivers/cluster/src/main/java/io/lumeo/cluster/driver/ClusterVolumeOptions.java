@@ -9,6 +9,7 @@ import static io.lumeo.storage.property.PropertyTable.THICK;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaCounts;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
@@ -68,8 +69,9 @@ final class ClusterVolumeOptions {
         || (given.has(PREFER_LOCAL)
             && !Objects.equals(of(given).preferLocal(), source.preferLocal()))) {
       throw new StorageException.InvalidArgument(
-          "a clone inherits pinned and prefer-local, and its source has %s; omit them, or copy the volume"
-              .formatted(format(source)));
+          Message.of(
+              "a clone inherits pinned and prefer-local, and its source has %s; omit them, or copy the volume",
+              format(source)));
     }
     var counts = counts(source.counts(), given);
     return new ClusterVolumeChange.Options(

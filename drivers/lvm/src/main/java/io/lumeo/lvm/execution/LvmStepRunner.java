@@ -466,7 +466,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
             .volume(group, name)
             .filter(LogicalVolumeRow::hidden)
             .map(snapshot ->
-                RollbackPlanner.pendingMergeMessage(snapshot.group() + "/" + snapshot.origin()))
+                RollbackPlanner.pendingMergeMessage(snapshot.group() + "/" + snapshot.origin())
+                    .text())
             .ifPresent(waiting::add);
       }
     }

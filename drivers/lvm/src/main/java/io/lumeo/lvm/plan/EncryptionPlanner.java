@@ -8,6 +8,7 @@ import io.lumeo.filesystem.Cryptsetup;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.Lock;
@@ -36,8 +37,9 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     LvmNameValidator.checkKeyFile(keyFile);
     if (sizeBytes <= HEADER_BYTES) {
       throw new Refused(
-          "an encrypted volume must be larger than its %s header"
-              .formatted(HumanFormat.bytes(HEADER_BYTES)));
+          Message.of(
+              "an encrypted volume must be larger than its %s header",
+              HumanFormat.bytes(HEADER_BYTES)));
     }
   }
 
@@ -48,7 +50,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     var format = Cryptsetup.formatCommand("luks2", keyFile, context.device(name));
     var encryption =
         LvmPlanStep.of(
-                "encrypt %s".formatted(full),
+                Message.of("encrypt %s", full),
                 format,
                 new PlanStepCondition.Encrypted(context.groupUuid(), name))
             .withPreconditions(
@@ -59,18 +61,17 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     builder
         .step(encryption)
         .step(unlockStep(name, isThin, keyFile))
-        .expect("%s", describeMapping(name))
+        .expect(describeMapping(name))
         .note(
             "the data on %s cannot be recovered without the key; keep a backup of the key"
                 + " elsewhere",
             full);
   }
 
-  private String describeMapping(String name) {
-    return "the decrypted content of %s is available at %s"
-        .formatted(
-            context.qualify(name),
-            CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
+  private Message describeMapping(String name) {
+    return Message.of(
+        "the decrypted content of %s is available at %s",
+        context.qualify(name), CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
   }
 
   /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
@@ -78,7 +79,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
   private LvmPlanStep unlockStep(String name, boolean isThin, String keyFile) {
     var device = CryptMapping.nameFor(context.groupName(), name);
     return LvmPlanStep.of(
-            "unlock %s".formatted(context.qualify(name)),
+            Message.of("unlock %s", context.qualify(name)),
             openCommand(context.device(name), keyFile, device, isThin ? "--allow-discards" : ""),
             new PlanStepCondition.Unlocked(context.groupUuid(), name, true))
         .withUndo(closeCommand(device));
@@ -110,15 +111,16 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     builder.affects(volume);
     if (unlocked != null && known.equals(Optional.of(keyFile))) {
       return builder.noChange(
-          "%s is already unlocked as %s".formatted(volume.fullName(), unlocked.path()));
+          Message.of("%s is already unlocked as %s", volume.fullName(), unlocked.path()));
     }
     if (unlocked == null) {
       builder
           .step(unlockStep(volume.name(), volume.isThin(), keyFile))
-          .expect("%s", describeMapping(volume.name()));
+          .expect(describeMapping(volume.name()));
     } else {
       var test = Cryptsetup.testCommand(keyFile, context.device(volume.name()));
-      builder.step(LvmPlanStep.harmless("verify the key of %s".formatted(volume.fullName()), test));
+      builder.step(
+          LvmPlanStep.harmless(Message.of("verify the key of %s", volume.fullName()), test));
     }
     return known.equals(Optional.of(keyFile))
         ? builder.build()
@@ -145,8 +147,9 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
         .or(() -> known)
         .orElseThrow(() ->
             new Refused(
-                "the key file of %s is unknown; specify it once with --key-file FILE"
-                    .formatted(volume.fullName())));
+                Message.of(
+                    "the key file of %s is unknown; specify it once with --key-file FILE",
+                    volume.fullName())));
   }
 
   /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
@@ -164,8 +167,9 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
                 .findFirst())
         .orElseThrow(() ->
             new StorageException.Unsupported(
-                "cannot inspect %s: it is encrypted and its key file is unknown"
-                    .formatted(snapshot.fullName()),
+                Message.of(
+                    "cannot inspect %s: it is encrypted and its key file is unknown",
+                    snapshot.fullName()),
                 RemedyAction.UNLOCK_VOLUME
                     .of(
                         snapshot.origin().isEmpty()
@@ -186,17 +190,17 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     var unlocked = content.unlocked();
     builder.affects(volume);
     if (unlocked == null) {
-      return builder.noChange("%s is already locked".formatted(volume.fullName()));
+      return builder.noChange(Message.of("%s is already locked", volume.fullName()));
     }
     if (content.mounted()) {
       throw new Busy(
-          "%s is mounted at %s; unmount it first"
-              .formatted(
-                  volume.fullName(), HumanFormat.sanitize(content.mountPoints().getFirst())));
+          Message.of(
+              "%s is mounted at %s; unmount it first",
+              volume.fullName(), HumanFormat.sanitize(content.mountPoints().getFirst())));
     }
     var step =
         LvmPlanStep.of(
-            "lock %s".formatted(volume.fullName()),
+            Message.of("lock %s", volume.fullName()),
             closeCommand(unlocked.name()),
             new PlanStepCondition.Unlocked(context.groupUuid(), volume.name(), false));
     var keyFile = VolumeTags.keyFileIn(volume.tags());
@@ -219,11 +223,11 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     LvmChangeValidator.requireNotPool(volume);
     LvmChangeValidator.requireTool(context.inputs(), TOOL, TOOL);
     if (!volume.active()) {
-      throw new Refused("%s is inactive; activate it first".formatted(volume.fullName()));
+      throw new Refused(Message.of("%s is inactive; activate it first", volume.fullName()));
     }
     var content = context.content(volume);
     if (!content.isEncrypted()) {
-      throw new Refused("%s is not encrypted".formatted(volume.fullName()));
+      throw new Refused(Message.of("%s is not encrypted", volume.fullName()));
     }
     return content;
   }
@@ -238,7 +242,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
       arguments.addAll(List.of("--key-file", keyFile.get()));
     } else if (unlocked.requiresKey()) {
       throw new Refused(
-          "%s is encrypted and cannot be extended without its key".formatted(volume.fullName()),
+          Message.of("%s is encrypted and cannot be extended without its key", volume.fullName()),
           RemedyAction.UNLOCK_VOLUME
               .of(volume.fullName(), "FILE")
               .withInstruction("specify the key file: {command}"));
@@ -246,7 +250,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     arguments.add(unlocked.name());
     return LvmPlanStep.on(
         volume,
-        "resize %s to fill %s".formatted(unlocked.path(), volume.fullName()),
+        Message.of("resize %s to fill %s", unlocked.path(), volume.fullName()),
         arguments,
         new PlanStepCondition.MappingFillsVolume(volume.uuid(), volume.fullName()));
   }

@@ -15,10 +15,12 @@ import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
@@ -47,32 +49,36 @@ public final class LvmChangeValidator {
     var name = row.name();
     if (host.report().groups().stream().filter(g -> g.group().name().equals(name)).count() > 1) {
       throw new Refused(
-          ("two volume groups are named %s, and LVM cannot distinguish them; rename one:"
-                  + " vgrename %s NEWNAME")
-              .formatted(name, row.uuid()));
+          Message.of(
+              "two volume groups are named %s, and LVM cannot distinguish them; rename one:"
+                  + " vgrename %s NEWNAME",
+              name, row.uuid()));
     }
     if (row.exported()) {
-      throw new Refused("volume group %s is exported; run vgimport first".formatted(name));
+      throw new Refused(Message.of("volume group %s is exported; run vgimport first", name));
     }
     if (row.partial()) {
       throw new Refused(
-          "volume group %s is missing %d of its devices; reattach them first"
-              .formatted(name, Math.max(1, row.missingDevices())));
+          Message.of(
+              "volume group %s is missing %d of its devices; reattach them first",
+              name, Math.max(1, row.missingDevices())));
     }
     if (row.shared()) {
       throw new Refused(
-          ("volume group %s is shared with other hosts through lvmlockd; change it with the"
-                  + " LVM tools")
-              .formatted(name));
+          Message.of(
+              "volume group %s is shared with other hosts through lvmlockd; change it with the"
+                  + " LVM tools",
+              name));
     }
     if (LvmHealthEvaluator.isForeign(row, host.settings().systemId())) {
       throw new Refused(
-          "volume group %s belongs to host %s; change it on that host"
-              .formatted(name, HumanFormat.sanitize(row.systemId())));
+          Message.of(
+              "volume group %s belongs to host %s; change it on that host",
+              name, HumanFormat.sanitize(row.systemId())));
     }
     requireNoDuplicates(host, group.devices());
     if (!row.attributes().writable()) {
-      throw new Refused("volume group %s is read-only; run vgchange -p rw first".formatted(name));
+      throw new Refused(Message.of("volume group %s is read-only; run vgchange -p rw first", name));
     }
   }
 
@@ -83,8 +89,9 @@ public final class LvmChangeValidator {
       for (var device : devices) {
         if (warning.kind() == LvmWarning.Kind.DUPLICATE && warning.detail().equals(device.uuid())) {
           throw new Refused(
-              "%s and %s are the same physical volume, and LVM may have chosen the wrong one; detach the copy, or hide it from LVM"
-                  .formatted(device.path(), warning.subject()));
+              Message.of(
+                  "%s and %s are the same physical volume, and LVM may have chosen the wrong one; detach the copy, or hide it from LVM",
+                  device.path(), warning.subject()));
         }
       }
     }
@@ -95,18 +102,18 @@ public final class LvmChangeValidator {
   static void requireUniqueUuid(String uuid, List<LvmReport.VolumeGroup> groups) throws Refused {
     if (groups.size() > 1) {
       throw new Refused(
-          ("%s and %s are clones of one volume group, so %s is ambiguous; deactivate and"
-                  + " vgexport the unused one")
-              .formatted(
-                  groups.get(0).group().name(),
-                  groups.get(1).group().name(),
-                  HumanFormat.sanitize(uuid)));
+          Message.of(
+              "%s and %s are clones of one volume group, so %s is ambiguous; deactivate and"
+                  + " vgexport the unused one",
+              groups.get(0).group().name(),
+              groups.get(1).group().name(),
+              HumanFormat.sanitize(uuid)));
     }
   }
 
   static void checkGroupName(String name) throws Refused {
     if (!name.matches("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*")) {
-      throw new Refused("invalid volume group name '%s'".formatted(HumanFormat.sanitize(name)));
+      throw new Refused(Message.of("invalid volume group name '%s'", HumanFormat.sanitize(name)));
     }
   }
 
@@ -115,12 +122,12 @@ public final class LvmChangeValidator {
     var device = context.group().device(path);
     if (device.isEmpty()) {
       throw new Refused(
-          "%s is not a device of volume group %s; add it first"
-              .formatted(path, context.groupName()));
+          Message.of(
+              "%s is not a device of volume group %s; add it first", path, context.groupName()));
     }
     if (!device.get().allocatable()) {
       throw new Refused(
-          "cannot allocate extents on %s: it is missing or not allocatable".formatted(path));
+          Message.of("cannot allocate extents on %s: it is missing or not allocatable", path));
     }
   }
 
@@ -129,9 +136,10 @@ public final class LvmChangeValidator {
     for (var device : group.devices()) {
       if (device.allocatable() && device.freeBytes() > 0 && device.unusedBytes() < 0) {
         throw new Refused(
-            ("%s has shrunk, so volume group %s counts space that does not exist; restore"
-                    + " the device's original size")
-                .formatted(device.path(), group.group().name()));
+            Message.of(
+                "%s has shrunk, so volume group %s counts space that does not exist; restore"
+                    + " the device's original size",
+                device.path(), group.group().name()));
       }
     }
   }
@@ -139,13 +147,15 @@ public final class LvmChangeValidator {
   static void requireBlankDevice(String path, VolumeContent content) throws Refused {
     if (content.ambivalent() || !content.type().isEmpty()) {
       throw new Refused(
-          "%s contains %s; if its data is not needed, erase it with wipefs -a"
-              .formatted(
-                  path,
-                  content.ambivalent() ? "multiple signatures" : "a signature: " + content.type()));
+          Message.of(
+              "%s contains %s; if its data is not needed, erase it with wipefs -a",
+              path,
+              content.ambivalent()
+                  ? Message.of("multiple signatures")
+                  : Message.of("a signature: %s", content.type())));
     }
     if (content.mounted()) {
-      throw new Refused("%s is mounted; unmount it first".formatted(path));
+      throw new Refused(Message.of("%s is mounted; unmount it first", path));
     }
   }
 
@@ -157,33 +167,37 @@ public final class LvmChangeValidator {
   public static void requireVisible(LogicalVolumeRow volume) throws Refused {
     if (volume.hidden() || volume.role().contains("private")) {
       throw new Refused(
-          "cannot change %s: it is part of another volume or is being merged"
-              .formatted(volume.fullName()));
+          Message.of(
+              "cannot change %s: it is part of another volume or is being merged",
+              volume.fullName()));
     }
   }
 
   static void requireStable(LogicalVolumeRow volume) throws Refused {
     if (volume.converting()) {
       throw new Refused(
-          "%s is being converted; wait until lvs shows that the conversion has finished"
-              .formatted(volume.fullName()));
+          Message.of(
+              "%s is being converted; wait until lvs shows that the conversion has finished",
+              volume.fullName()));
     }
     if (hasMerge(volume)) {
       throw new Refused(
-          "%s has a pending or running merge".formatted(volume.fullName()),
+          Message.of("%s has a pending or running merge", volume.fullName()),
           RemedyAction.ACTIVATE_VOLUME
               .of(volume.fullName())
               .withInstruction("to complete the merge, unmount it and run: {command}"));
     }
     if (volume.mergeFailed()) {
       throw new Refused(
-          "a merge into %s has failed; check the kernel log before changing it"
-              .formatted(volume.fullName()));
+          Message.of(
+              "a merge into %s has failed; check the kernel log before changing it",
+              volume.fullName()));
     }
     if (volume.suspended().isYes()) {
       throw new Refused(
-          "%s is suspended and all access blocks; find the cause, then run dmsetup resume"
-              .formatted(volume.fullName()));
+          Message.of(
+              "%s is suspended and all access blocks; find the cause, then run dmsetup resume",
+              volume.fullName()));
     }
   }
 
@@ -197,7 +211,7 @@ public final class LvmChangeValidator {
     if (volume.open().isYes()) {
       boolean isEncrypted = VolumeTags.keyFileIn(volume.tags()).isPresent();
       throw new Busy(
-          "%s is in use".formatted(volume.fullName()),
+          Message.of("%s is in use", volume.fullName()),
           isEncrypted
               ? RemedyAction.LOCK_VOLUME
                   .of(volume.fullName())
@@ -217,17 +231,19 @@ public final class LvmChangeValidator {
     requireNotPool(volume);
     if (!volume.isThin()) {
       throw new Unsupported(
-          ("%s is not thin, and changes are tracked only for thin snapshots; copy its files"
-                  + " instead")
-              .formatted(volume.fullName()));
+          Message.of(
+              "%s is not thin, and changes are tracked only for thin snapshots; copy its files"
+                  + " instead",
+              volume.fullName()));
     }
     var origin = context.group().volume(volume.origin());
     while (origin.isPresent()) {
       if (!origin.get().poolUuid().equals(volume.poolUuid())) {
         throw new Unsupported(
-            ("%s depends on external origin %s, which is not transferred; copy the external"
-                    + " origin first")
-                .formatted(volume.fullName(), origin.get().fullName()));
+            Message.of(
+                "%s depends on external origin %s, which is not transferred; copy the external"
+                    + " origin first",
+                volume.fullName(), origin.get().fullName()));
       }
       origin = context.group().volume(origin.get().origin());
     }
@@ -238,21 +254,22 @@ public final class LvmChangeValidator {
   /// @throws Refused if it is one
   public static void requireNotPool(LogicalVolumeRow volume) throws Refused {
     if (volume.isThinPool()) {
-      throw new Refused("%s is a thin pool, not a volume".formatted(volume.fullName()));
+      throw new Refused(Message.of("%s is a thin pool, not a volume", volume.fullName()));
     }
   }
 
   static void requireThinPool(LogicalVolumeRow volume) throws Refused {
     if (!volume.isThinPool()) {
-      throw new Refused("%s is not a thin pool".formatted(volume.fullName()));
+      throw new Refused(Message.of("%s is not a thin pool", volume.fullName()));
     }
   }
 
   static void requireManaged(LogicalVolumeRow volume) throws Refused {
     if (!volume.tags().contains(VolumeTags.MANAGED)) {
       throw new Refused(
-          "cannot remove %s: it was not created by Lumeo (no tag %s)"
-              .formatted(volume.fullName(), VolumeTags.MANAGED));
+          Message.of(
+              "cannot remove %s: it was not created by Lumeo (no tag %s)",
+              volume.fullName(), VolumeTags.MANAGED));
     }
   }
 
@@ -261,8 +278,9 @@ public final class LvmChangeValidator {
     var snapshots = context.classicSnapshotsOf(volume);
     if (!snapshots.isEmpty() || volume.hasClassicSnapshots()) {
       throw new Refused(
-          "%s has classic snapshots, which would be removed with it; remove them first"
-              .formatted(volume.fullName()));
+          Message.of(
+              "%s has classic snapshots, which would be removed with it; remove them first",
+              volume.fullName()));
     }
   }
 
@@ -272,9 +290,10 @@ public final class LvmChangeValidator {
         volume.hasClassicSnapshots() || !context.classicSnapshotsOf(volume).isEmpty();
     if (hasSnapshots && volume.active()) {
       throw new Refused(
-          ("cannot extend %s while it is active and has classic snapshots; remove the"
-                  + " snapshots or deactivate it")
-              .formatted(volume.fullName()));
+          Message.of(
+              "cannot extend %s while it is active and has classic snapshots; remove the"
+                  + " snapshots or deactivate it",
+              volume.fullName()));
     }
   }
 
@@ -288,32 +307,34 @@ public final class LvmChangeValidator {
     if (adjacentFree.isPresent() && demand.physicalExtents() > adjacentFree.getAsLong()) {
       long free = adjacentFree.getAsLong();
       throw new OutOfSpace(
-          ("%s must be contiguous, but only %s of the required %s is free directly after it"
-                  + " on the device; change the allocation policy: lvchange --alloc normal %s")
-              .formatted(
-                  volume.fullName(),
-                  context.formatSize(free),
-                  context.formatSize(demand.physicalExtents()),
-                  volume.fullName()),
+          Message.of(
+              "%s must be contiguous, but only %s of the required %s is free directly after it"
+                  + " on the device; change the allocation policy: lvchange --alloc normal %s",
+              volume.fullName(),
+              context.formatSize(free),
+              context.formatSize(demand.physicalExtents()),
+              volume.fullName()),
           (demand.physicalExtents() - free) * context.extentBytes());
     }
   }
 
   /// Compares in extents, so that a size that was rounded up can be requested again.
-  static void requireNoShrink(LvmPlanContext context, String name, long nowBytes, long wantedBytes)
+  static void requireNoShrink(LvmPlanContext context, Message name, long nowBytes, long wantedBytes)
       throws Refused {
     if (context.extents(wantedBytes) < context.extents(nowBytes)) {
       throw new Refused(
-          "%s is %s and cannot be shrunk, because that would lose data"
-              .formatted(name, HumanFormat.bytes(nowBytes)));
+          Message.of(
+              "%s is %s and cannot be shrunk, because that would lose data",
+              name, HumanFormat.bytes(nowBytes)));
     }
   }
 
   static void requireExtendable(String name, LvmSegmentRow last) throws Unsupported {
     if (!EXTENDABLE.matcher(last.type()).matches()) {
       throw new Unsupported(
-          "%s has type %s, which Lumeo cannot extend; use lvextend"
-              .formatted(name, HumanFormat.sanitize(last.type())));
+          Message.of(
+              "%s has type %s, which Lumeo cannot extend; use lvextend",
+              name, HumanFormat.sanitize(last.type())));
     }
   }
 
@@ -325,27 +346,29 @@ public final class LvmChangeValidator {
   public static void requireValidSnapshot(LogicalVolumeRow snapshot) throws Refused {
     if (snapshot.snapshotInvalid()) {
       throw new Refused(
-          "snapshot %s has overflowed and its content is permanently lost; remove it"
-              .formatted(snapshot.fullName()));
+          Message.of(
+              "snapshot %s has overflowed and its content is permanently lost; remove it",
+              snapshot.fullName()));
     }
   }
 
   static void rejectStoreForThin(LogicalVolumeRow origin) throws Refused {
     if (origin.isThin()) {
       throw new Refused(
-          ("%s is thin, and specifying a store size would create a classic snapshot, which"
-                  + " is slow and can overflow; omit the store size")
-              .formatted(origin.fullName()));
+          Message.of(
+              "%s is thin, and specifying a store size would create a classic snapshot, which"
+                  + " is slow and can overflow; omit the store size",
+              origin.fullName()));
     }
   }
 
   static void checkClassicOrigin(LogicalVolumeRow origin) throws Refused {
     if (origin.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot, which LVM cannot snapshot".formatted(origin.fullName()));
+          Message.of("%s is a classic snapshot, which LVM cannot snapshot", origin.fullName()));
     }
     if (origin.layout().contains("cache") && origin.layout().contains("pool")) {
-      throw new Refused("%s is a cache pool, not a volume".formatted(origin.fullName()));
+      throw new Refused(Message.of("%s is a cache pool, not a volume", origin.fullName()));
     }
   }
 
@@ -353,9 +376,10 @@ public final class LvmChangeValidator {
       throws Unsupported {
     if (origin.isCached() && context.group().uncached(origin).isThin()) {
       throw new Unsupported(
-          ("%1$s is a cached thin volume, which does not support thin snapshots; cache its"
-                  + " pool instead, after running: lvconvert --uncache %1$s")
-              .formatted(origin.fullName()));
+          Message.of(
+              "%1$s is a cached thin volume, which does not support thin snapshots; cache its"
+                  + " pool instead, after running: lvconvert --uncache %1$s",
+              origin.fullName()));
     }
   }
 
@@ -366,9 +390,10 @@ public final class LvmChangeValidator {
     var version = context.inputs().version();
     if (context.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
       throw new Unsupported(
-          ("%s is cached with --cachevol, which LVM %s cannot snapshot; cache it with"
-                  + " --cachepool, or upgrade LVM to 2.03.24")
-              .formatted(origin.fullName(), version));
+          Message.of(
+              "%s is cached with --cachevol, which LVM %s cannot snapshot; cache it with"
+                  + " --cachepool, or upgrade LVM to 2.03.24",
+              origin.fullName(), version));
     }
   }
 
@@ -381,8 +406,9 @@ public final class LvmChangeValidator {
         || !snapshot.originUuid().equals(volume.uuid())
         || VolumeTags.isIncompleteCopy(snapshot.tags())) {
       throw new Refused(
-          "%s is not known to be a snapshot of %s; clone it instead"
-              .formatted(snapshot.fullName(), volume.fullName()));
+          Message.of(
+              "%s is not known to be a snapshot of %s; clone it instead",
+              snapshot.fullName(), volume.fullName()));
     }
   }
 
@@ -394,20 +420,23 @@ public final class LvmChangeValidator {
     }
     throw new Refused(
         snapshot.active()
-            ? ("the store of %s (the snapshot's space for changed blocks) is full or"
+            ? Message.of(
+                "the store of %s (the snapshot's space for changed blocks) is full or"
                     + " truncated, and merging it could destroy its origin; copy the readable"
-                    + " files out of the snapshot instead")
-                .formatted(snapshot.fullName())
-            : "%s is inactive, so its copy-on-write area cannot be checked; activate its origin first"
-                .formatted(snapshot.fullName()));
+                    + " files out of the snapshot instead",
+                snapshot.fullName())
+            : Message.of(
+                "%s is inactive, so its copy-on-write area cannot be checked; activate its origin first",
+                snapshot.fullName()));
   }
 
   /// `lvremove` also removes the thin volumes that read through a volume.
   static void requireNotExternalOrigin(LogicalVolumeRow volume) throws Refused {
     if (volume.role().contains("extthinorigin")) {
       throw new Refused(
-          "%s is the external origin of other volumes, which would be removed with it; remove them first"
-              .formatted(volume.fullName()));
+          Message.of(
+              "%s is the external origin of other volumes, which would be removed with it; remove them first",
+              volume.fullName()));
     }
   }
 
@@ -432,9 +461,10 @@ public final class LvmChangeValidator {
     if (pool.healthStatus().equals("metadata_read_only")
         || (kernel instanceof ThinPool running && running.mode() == ThinPool.Mode.READ_ONLY)) {
       throw new Refused(
-          ("the metadata of %s is read-only because it is full or could not be written;"
-                  + " extend the metadata, or deactivate and repair the pool")
-              .formatted(pool.fullName()));
+          Message.of(
+              "the metadata of %s is read-only because it is full or could not be written;"
+                  + " extend the metadata, or deactivate and repair the pool",
+              pool.fullName()));
     }
     if (kernel instanceof ThinPool running && !host.isUsedExternally(pool)) {
       checkTransactionId(pool, running);
@@ -448,10 +478,10 @@ public final class LvmChangeValidator {
       var recorded = segment.transactionId();
       if (recorded.isPresent() && recorded.getAsLong() != running.transactionId()) {
         throw new Refused(
-            ("%s has transaction id %d, but LVM expects %d and will reject changes; if this"
-                    + " persists, restore the matching metadata: vgcfgrestore --list %s")
-                .formatted(
-                    pool.fullName(), running.transactionId(), recorded.getAsLong(), pool.group()));
+            Message.of(
+                "%s has transaction id %d, but LVM expects %d and will reject changes; if this"
+                    + " persists, restore the matching metadata: vgcfgrestore --list %s",
+                pool.fullName(), running.transactionId(), recorded.getAsLong(), pool.group()));
       }
     }
   }
@@ -461,12 +491,13 @@ public final class LvmChangeValidator {
     var kernel = host.status().get(pool.uuid());
     if (host.needsCheck(pool)) {
       throw new Refused(
-          "the metadata of %s must be checked before any change; deactivate and repair the pool"
-              .formatted(pool.fullName()));
+          Message.of(
+              "the metadata of %s must be checked before any change; deactivate and repair the pool",
+              pool.fullName()));
     }
     if (kernel instanceof DmTargetStatus.Failed || pool.healthStatus().equals("failed")) {
       throw new Refused(
-          "%s has failed; deactivate it and repair its metadata".formatted(pool.fullName()));
+          Message.of("%s has failed; deactivate it and repair its metadata", pool.fullName()));
     }
   }
 
@@ -475,8 +506,9 @@ public final class LvmChangeValidator {
       boolean inside = volume.pool().equals(pool.name()) || volume.uuid().equals(pool.uuid());
       if (inside && volume.active()) {
         throw new Refused(
-            "cannot repair the pool while %s is active; unmount and deactivate it"
-                .formatted(volume.fullName()));
+            Message.of(
+                "cannot repair the pool while %s is active; unmount and deactivate it",
+                volume.fullName()));
       }
     }
   }
@@ -487,9 +519,10 @@ public final class LvmChangeValidator {
     for (var volume : context.group().volumes()) {
       if (volume.name().matches(Pattern.quote(pool.name()) + "_meta[0-9]+")) {
         throw new Refused(
-            ("%s was repaired before, and %s holds its old metadata; compare both with"
-                    + " thin_dump before repairing again")
-                .formatted(pool.fullName(), volume.fullName()));
+            Message.of(
+                "%s was repaired before, and %s holds its old metadata; compare both with"
+                    + " thin_dump before repairing again",
+                pool.fullName(), volume.fullName()));
       }
     }
   }
@@ -501,9 +534,10 @@ public final class LvmChangeValidator {
     requireHealthyPool(context.host(), pool);
     if (context.host().isUsedExternally(pool)) {
       throw new Refused(
-          ("another program, such as containerd or Docker, keeps its own thin devices in"
-                  + " %s, and LVM's devices would collide with them; use another pool")
-              .formatted(pool.fullName()));
+          Message.of(
+              "another program, such as containerd or Docker, keeps its own thin devices in"
+                  + " %s, and LVM's devices would collide with them; use another pool",
+              pool.fullName()));
     }
     int threshold =
         context.host().settings().ruleFor(pool, context.group().group()).thresholdPercent();
@@ -511,23 +545,29 @@ public final class LvmChangeValidator {
     double metadata = pool.metadataPercent().orElse(0);
     if (pool.healthStatus().equals("out_of_data") || data >= 100) {
       throw new OutOfSpace(
-          "%s is out of data space; extend the pool first".formatted(pool.fullName()), 1);
+          Message.of("%s is out of data space; extend the pool first", pool.fullName()), 1);
     }
     if (data > threshold) {
       throw new OutOfSpace(
-          ("%s is %.1f %% full, above LVM's threshold of %d %% for new thin volumes; extend"
-                  + " the pool first")
-              .formatted(pool.fullName(), data, threshold),
+          Message.of(
+              "%s is %s %% full, above LVM's threshold of %d %% for new thin volumes; extend"
+                  + " the pool first",
+              pool.fullName(), tenths(data), threshold),
           1);
     }
     double free = pool.metadataBytes() * (100 - metadata) / 100;
     double wanted = Math.min(pool.metadataBytes() / 4.0, METADATA_HEADROOM_BYTES);
     if (metadata > threshold || (pool.metadataPercent().isPresent() && free < wanted)) {
       throw new OutOfSpace(
-          "the metadata of %s is %.1f %% full, too full for a new thin volume; extend it first"
-              .formatted(pool.fullName(), metadata),
+          Message.of(
+              "the metadata of %s is %s %% full, too full for a new thin volume; extend it first",
+              pool.fullName(), tenths(metadata)),
           1);
     }
+  }
+
+  private static String tenths(double percent) {
+    return String.format(Locale.ROOT, "%.1f", percent);
   }
 
   /// Applies [#checkPoolAcceptsVolume] to the pool of a volume, if it is thin.
@@ -542,19 +582,20 @@ public final class LvmChangeValidator {
   static void checkMetadataSize(long bytes) throws Refused {
     if (bytes < MIN_METADATA_BYTES || bytes > MAX_METADATA_BYTES) {
       throw new Refused(
-          "the pool metadata size must be between %s and %s, not %s"
-              .formatted(
-                  HumanFormat.bytes(MIN_METADATA_BYTES),
-                  HumanFormat.bytes(MAX_METADATA_BYTES),
-                  HumanFormat.bytes(bytes)));
+          Message.of(
+              "the pool metadata size must be between %s and %s, not %s",
+              HumanFormat.bytes(MIN_METADATA_BYTES),
+              HumanFormat.bytes(MAX_METADATA_BYTES),
+              HumanFormat.bytes(bytes)));
     }
   }
 
   static void checkChunkSize(long bytes) throws Refused {
     if (bytes < 64 << 10 || bytes > 1 << 30 || bytes % (64 << 10) != 0) {
       throw new Refused(
-          "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s"
-              .formatted(HumanFormat.bytes(bytes)));
+          Message.of(
+              "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s",
+              HumanFormat.bytes(bytes)));
     }
   }
 
@@ -564,7 +605,7 @@ public final class LvmChangeValidator {
       throws Unsupported {
     if (inputs.missingTools().contains(tool)) {
       throw new Unsupported(
-          "%s is not installed on the host; install %s first".formatted(tool, packageName));
+          Message.of("%s is not installed on the host; install %s first", tool, packageName));
     }
   }
 }

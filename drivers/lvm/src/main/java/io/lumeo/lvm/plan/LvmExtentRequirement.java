@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.RaidLayout;
 import java.util.List;
 
@@ -80,9 +81,10 @@ public record LvmExtentRequirement(long extents, long physicalExtents, long devi
     long each = devices == 0 ? 0 : Math.ceilDiv(physicalExtents, devices);
     if (devices > 1 && context.devicesWithFreeExtents(each) < devices) {
       throw new OutOfSpace(
-          ("the volume spans %d devices, but volume group %s does not have that many"
-                  + " devices with %s free on each")
-              .formatted(devices, context.groupName(), context.formatSize(each)),
+          Message.of(
+              "the volume spans %d devices, but volume group %s does not have that many"
+                  + " devices with %s free on each",
+              devices, context.groupName(), context.formatSize(each)),
           each * context.extentBytes());
     }
   }

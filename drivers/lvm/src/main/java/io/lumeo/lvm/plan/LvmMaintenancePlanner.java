@@ -6,6 +6,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
 
@@ -24,7 +25,7 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private ExecutablePlan<LvmPlanStep> backUp() {
     var group = context.groupName();
     return builder
-        .step(step("update LVM's backup of " + group, "vgcfgbackup", group))
+        .step(step(Message.of("update LVM's backup of %s", group), "vgcfgbackup", group))
         .expect(
             "LVM's backup of %s is at sequence %d, the current metadata version",
             group, context.group().group().sequence())
@@ -36,15 +37,17 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     for (var warning : LvmWarning.parseAll(context.host().report().messages())) {
       if (warning.kind() == LvmWarning.Kind.OUTDATED) {
         throw new Refused(
-            ("%s was removed from its volume group while missing, and rewriting metadata"
-                    + " may wipe its label; copy any needed data from it, then detach it")
-                .formatted(warning.subject()));
+            Message.of(
+                "%s was removed from its volume group while missing, and rewriting metadata"
+                    + " may wipe its label; copy any needed data from it, then detach it",
+                warning.subject()));
       }
     }
     return builder
         .backUp()
         .step(
-            step("rewrite the metadata of %s".formatted(group), "vgck", "--updatemetadata", group))
+            step(
+                Message.of("rewrite the metadata of %s", group), "vgck", "--updatemetadata", group))
         .expect("all devices of %s have its newest metadata", group)
         .build();
   }
@@ -57,7 +60,7 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             .toList();
     if (grown.isEmpty()) {
       return builder.noChange(
-          "%s already uses the full size of its devices".formatted(context.groupName()));
+          Message.of("%s already uses the full size of its devices", context.groupName()));
     }
     builder.backUp();
     for (var device : grown) {
@@ -68,7 +71,7 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       builder
           .step(
               LvmPlanStep.of(
-                  "resize physical volume " + device.path(),
+                  Message.of("resize physical volume %s", device.path()),
                   LvmCommandBuilder.of("pvresize", device.path()),
                   larger))
           .expect(
@@ -82,23 +85,24 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var name = volume.fullName();
     if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
       throw new Refused(
-          "cannot monitor %s: it is not an active thin pool or classic snapshot".formatted(name));
+          Message.of("cannot monitor %s: it is not an active thin pool or classic snapshot", name));
     }
     LvmChangeValidator.requireValidSnapshot(volume);
     if (!context.host().settings().monitoring()) {
       throw new Refused(
-          "LVM monitoring is disabled on this host; set activation/monitoring to 1 in"
-              + " lvm.conf first");
+          Message.of(
+              "LVM monitoring is disabled on this host; set activation/monitoring to 1 in"
+                  + " lvm.conf first"));
     }
     var monitored = new PlanStepCondition.Monitored(volume.uuid(), name);
     builder.affects(volume);
     if (monitored.holds(context.host())) {
-      return builder.noChange(monitored.description() + " already");
+      return builder.noChange(Message.of("dmeventd monitors %s already", name));
     }
     return builder
         .step(
             LvmPlanStep.of(
-                "enable dmeventd monitoring of " + name,
+                Message.of("enable dmeventd monitoring of %s", name),
                 LvmCommandBuilder.of("lvchange", "--monitor", "y", name),
                 monitored))
         .expect("dmeventd monitors %s", name)
@@ -111,7 +115,7 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireStable(volume);
     builder.affects(volume);
     if (!volume.skipsActivation()) {
-      return builder.noChange("%s does not have the activation skip flag".formatted(name));
+      return builder.noChange(Message.of("%s does not have the activation skip flag", name));
     }
     if (!volume.originUuid().isEmpty()) {
       builder.note(
@@ -121,13 +125,13 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder
         .backUp()
         .step(
-            step("clear the activation skip flag of " + name, "lvchange", "-kn", name)
+            step(Message.of("clear the activation skip flag of %s", name), "lvchange", "-kn", name)
                 .withPreconditions(new PlanStepCondition.Named(volume.uuid(), volume.name())))
         .expect("%s is activated with its volume group from now on", name)
         .build();
   }
 
-  private static LvmPlanStep step(String title, String command, String... arguments) {
+  private static LvmPlanStep step(Message title, String command, String... arguments) {
     return LvmPlanStep.of(
         title, LvmCommandBuilder.of(command, arguments), new PlanStepCondition.CommandSucceeded());
   }

@@ -2,6 +2,7 @@ package io.lumeo.lvm.plan;
 
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import java.util.regex.Pattern;
 
 /// Validates volume names, tags and paths according to lvm(8) and its sources. Rejects values that
@@ -22,8 +23,9 @@ public final class LvmNameValidator {
   static void checkTag(String tag) throws Refused {
     if (tag.length() > MAX_TAG_LENGTH || !TAG.matcher(tag).matches()) {
       throw new Refused(
-          "invalid tag '%s': expected at most %d letters, digits or _+.-/=!:#&"
-              .formatted(HumanFormat.sanitize(tag), MAX_TAG_LENGTH));
+          Message.of(
+              "invalid tag '%s': expected at most %d letters, digits or _+.-/=!:#&",
+              HumanFormat.sanitize(tag), MAX_TAG_LENGTH));
     }
   }
 
@@ -32,32 +34,36 @@ public final class LvmNameValidator {
   /// @param maxLength the maximum device name length, from [LvmNameRules]
   static void checkVolume(String group, String name, int maxLength) throws Refused {
     if (name.isEmpty()) {
-      throw new Refused("the volume name must not be empty");
+      throw new Refused(Message.of("the volume name must not be empty"));
     }
     if (!NAME_PATTERN.matcher(name).matches() || name.equals(".") || name.equals("..")) {
       throw new Refused(
-          "invalid volume name '%s': expected letters, digits or +_.- with no leading -"
-              .formatted(HumanFormat.sanitize(name)));
+          Message.of(
+              "invalid volume name '%s': expected letters, digits or +_.- with no leading -",
+              HumanFormat.sanitize(name)));
     }
     for (var prefix : LvmNameRules.RESERVED_PREFIXES) {
       if (name.startsWith(prefix)) {
         throw new Refused(
-            "invalid volume name '%s': LVM reserves names that begin with %s"
-                .formatted(HumanFormat.sanitize(name), prefix));
+            Message.of(
+                "invalid volume name '%s': LVM reserves names that begin with %s",
+                HumanFormat.sanitize(name), prefix));
       }
     }
     for (var part : LvmNameRules.RESERVED_PARTS) {
       if (name.contains(part)) {
         throw new Refused(
-            "invalid volume name '%s': LVM reserves names that contain %s"
-                .formatted(HumanFormat.sanitize(name), part));
+            Message.of(
+                "invalid volume name '%s': LVM reserves names that contain %s",
+                HumanFormat.sanitize(name), part));
       }
     }
     int length = LvmNameRules.deviceName(group, name).length();
     if (length > maxLength) {
       throw new Refused(
-          "volume name '%s' is too long: its device name would have %d characters, maximum %d"
-              .formatted(HumanFormat.sanitize(name), length, maxLength));
+          Message.of(
+              "volume name '%s' is too long: its device name would have %d characters, maximum %d",
+              HumanFormat.sanitize(name), length, maxLength));
     }
   }
 
@@ -67,7 +73,7 @@ public final class LvmNameValidator {
   public static void checkDevice(String path) throws Refused {
     if (!DEVICE.matcher(path).matches() || path.contains("/../") || path.contains("//")) {
       throw new Refused(
-          "invalid device path '%s': expected /dev/…".formatted(HumanFormat.sanitize(path)));
+          Message.of("invalid device path '%s': expected /dev/…", HumanFormat.sanitize(path)));
     }
   }
 
@@ -80,8 +86,9 @@ public final class LvmNameValidator {
         || path.length() > MAX_KEY_PATH_LENGTH
         || path.contains("/../")) {
       throw new Refused(
-          "invalid key file '%s': expected an absolute path of letters, digits or _+.-/=!:#&"
-              .formatted(HumanFormat.sanitize(path)));
+          Message.of(
+              "invalid key file '%s': expected an absolute path of letters, digits or _+.-/=!:#&",
+              HumanFormat.sanitize(path)));
     }
   }
 
@@ -90,7 +97,7 @@ public final class LvmNameValidator {
   /// @throws Refused if it is not a plain file name
   public static void checkFile(String name) throws Refused {
     if (!NAME_PATTERN.matcher(name).matches() || name.startsWith(".")) {
-      throw new Refused("invalid file name '%s'".formatted(HumanFormat.sanitize(name)));
+      throw new Refused(Message.of("invalid file name '%s'", HumanFormat.sanitize(name)));
     }
   }
 }

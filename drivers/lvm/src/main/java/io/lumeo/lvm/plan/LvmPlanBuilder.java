@@ -7,6 +7,7 @@ import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.execution.LvmMetadataBackupName;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -19,6 +20,7 @@ import io.lumeo.storage.property.PropertyTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -145,7 +147,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
     var volume = context.volume(uuid);
     if (volume.tags().contains(VolumeTags.TRASH_READ_ONLY) && !volume.readOnly()) {
       throw new Refused(
-          "%s was made writable in the trash and may hold new data".formatted(volume.fullName()),
+          Message.of("%s was made writable in the trash and may hold new data", volume.fullName()),
           RemedyAction.RESTORE_FROM_TRASH
               .of(volume.fullName())
               .withInstruction("restore it: {command}"));
@@ -173,7 +175,11 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
 
   LvmPlanBuilder step(LvmPlanStep step) {
     step.preconditions().forEach(condition -> require("%s", condition.description()));
-    return addStep(step, step.toPlanStep());
+    return addStep(
+        step.withMessage(null),
+        Objects.requireNonNull(step.message()),
+        step.arguments(),
+        step.undo());
   }
 
   /// Adds an `lvcreate` step that runs while the file systems of
@@ -192,7 +198,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
     return defersBackup
         ? step(
             LvmPlanStep.harmless(
-                "update LVM's backup of " + context.groupName(),
+                Message.of("update LVM's backup of %s", context.groupName()),
                 LvmCommandBuilder.of("vgcfgbackup", context.groupName())))
         : this;
   }
@@ -203,7 +209,8 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
     var directory = context.rules().backupDirectory().toString();
     var file = directory + "/" + backupName().fileName();
     return step(LvmPlanStep.harmless(
-            "create the backup directory", List.of("mkdir", "-p", "-m", "700", directory)))
+            Message.of("create the backup directory"),
+            List.of("mkdir", "-p", "-m", "700", directory)))
         .step(LvmPlanStep.backUp(context.groupName(), file));
   }
 
@@ -213,8 +220,8 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
   }
 
   /// Returns an empty plan, for a state that already matches the request.
-  ExecutablePlan<LvmPlanStep> noChange(String reason) {
-    return new LvmPlanBuilder(system, context, change).note("%s", reason).build();
+  ExecutablePlan<LvmPlanStep> noChange(Message reason) {
+    return new LvmPlanBuilder(system, context, change).note(reason).build();
   }
 
   public ExecutablePlan<LvmPlanStep> build() {

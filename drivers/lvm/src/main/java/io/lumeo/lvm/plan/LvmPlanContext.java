@@ -10,6 +10,7 @@ import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport.VolumeGroup;
 import io.lumeo.lvm.report.LvmSegmentRow.ExtentRange;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.PlanId;
 import java.util.Collection;
 import java.util.List;
@@ -52,14 +53,14 @@ public record LvmPlanContext(
 
   public static NotFound volumeNotFound(String uuid) {
     return new NotFound(
-        "volume %s no longer exists; rescan the host".formatted(HumanFormat.sanitize(uuid)));
+        Message.of("volume %s no longer exists; rescan the host", HumanFormat.sanitize(uuid)));
   }
 
   /// Returns the probed content of a volume.
   LvmHostState.VolumeContent content(LogicalVolumeRow volume) throws NotFound {
     return host.content(volume.uuid())
         .orElseThrow(
-            () -> new NotFound("cannot probe the content of %s".formatted(volume.fullName())));
+            () -> new NotFound(Message.of("cannot probe the content of %s", volume.fullName())));
   }
 
   /// The condition that this plan has created a volume.
@@ -111,13 +112,13 @@ public record LvmPlanContext(
     long groupFree = Math.min(free, freeExtents(List.of()) - reserve);
     if (extents > groupFree) {
       throw new OutOfSpace(
-          "%s has %s free%s, but %s is needed; add a device of at least %s to the volume group"
-              .formatted(
-                  groupName(),
-                  formatSize(free),
-                  reserve == 0 ? "" : " (%s of it reserved)".formatted(formatSize(reserve)),
-                  formatSize(extents),
-                  formatSize(extents - groupFree)),
+          Message.of(
+              "%s has %s free%s, but %s is needed; add a device of at least %s to the volume group",
+              groupName(),
+              formatSize(free),
+              reserve == 0 ? "" : Message.of(" (%s of it reserved)", formatSize(reserve)),
+              formatSize(extents),
+              formatSize(extents - groupFree)),
           (extents - groupFree) * extentBytes());
     }
   }

@@ -1,12 +1,14 @@
 package io.lumeo.lvm.plan;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.plan.Plan;
+import io.lumeo.problem.Message;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// One plan step: a command, its conditions and its undo.
 ///
@@ -20,6 +22,7 @@ import java.util.Optional;
 /// @param harmless whether the step needs no undo, like a backup or check
 /// @param successCodes the exit statuses that mean success
 /// @param deadline the command's timeout
+/// @param message the title with its template; null once the step is part of a plan
 @RecordBuilder
 public record LvmPlanStep(
     String title,
@@ -30,7 +33,8 @@ public record LvmPlanStep(
     PlanStepCondition postcondition,
     boolean harmless,
     List<Integer> successCodes,
-    Duration deadline)
+    Duration deadline,
+    @OmitIfNull @Nullable Message message)
     implements LvmPlanStepRecordBuilder.With {
 
   private static final String BACK_UP = "vgcfgbackup";
@@ -47,9 +51,9 @@ public record LvmPlanStep(
     successCodes = List.copyOf(successCodes);
   }
 
-  static LvmPlanStep of(String title, List<String> arguments, PlanStepCondition postcondition) {
+  static LvmPlanStep of(Message title, List<String> arguments, PlanStepCondition postcondition) {
     return new LvmPlanStep(
-        title,
+        title.text(),
         arguments,
         "",
         List.of(),
@@ -57,13 +61,14 @@ public record LvmPlanStep(
         postcondition,
         false,
         List.of(0),
-        SHORT_TIMEOUT);
+        SHORT_TIMEOUT,
+        title);
   }
 
   /// A step on an existing volume. Commands take names, so it must still have its name.
   static LvmPlanStep on(
       LogicalVolumeRow volume,
-      String title,
+      Message title,
       List<String> arguments,
       PlanStepCondition postcondition) {
     return of(title, arguments, postcondition)
@@ -71,14 +76,14 @@ public record LvmPlanStep(
   }
 
   /// A step that changes nothing of value.
-  static LvmPlanStep harmless(String title, List<String> arguments) {
+  static LvmPlanStep harmless(Message title, List<String> arguments) {
     return of(title, arguments, new PlanStepCondition.CommandSucceeded()).asHarmless();
   }
 
   /// A step that saves a volume group's metadata to a file.
   static LvmPlanStep backUp(String groupName, String file) {
     return harmless(
-        "back up the metadata of %s".formatted(groupName),
+        Message.of("back up the metadata of %s", groupName),
         LvmCommandBuilder.of(BACK_UP, "-f", file, groupName));
   }
 
@@ -130,10 +135,5 @@ public record LvmPlanStep(
     return undo.isEmpty()
         && !(postcondition instanceof PlanStepCondition.SizeAtLeast
             || postcondition instanceof PlanStepCondition.MetadataSizeAtLeast);
-  }
-
-  /// Converts the step to its public form.
-  Plan.Step toPlanStep() {
-    return new Plan.Step(title, arguments, undo);
   }
 }

@@ -5,6 +5,7 @@ import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.DriverCapabilities;
@@ -24,7 +25,7 @@ import java.util.Set;
 public record LvmPlanner(String system, LvmDriverConfig rules) {
   private static final DriverCapabilities CAPABILITIES =
       DriverCapabilities.of(
-              "LVM",
+              Message.verbatim("LVM"),
               Set.of(
                   StorageCapability.THIN_SNAPSHOT,
                   StorageCapability.CLASSIC_SNAPSHOT,
@@ -43,21 +44,23 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
                   StorageCapability.MAINTENANCE))
           .refusing(
               StorageCapability.ATOMIC_SNAPSHOTS,
-              "LVM cannot take multiple snapshots atomically; take them one by one")
+              Message.of("LVM cannot take multiple snapshots atomically; take them one by one"))
           .refusing(
               StorageCapability.GRANTS,
-              "logical volumes have no grants; use a Lumeo pool or cluster")
+              Message.of("logical volumes have no grants; use a Lumeo pool or cluster"))
           .refusing(
               StorageCapability.SHRINK,
-              "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs")
+              Message.of(
+                  "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs"))
           .refusing(
               StorageCapability.HOLDERS,
-              "LVM does not record holders; unmount the volume on its host")
+              Message.of("LVM does not record holders; unmount the volume on its host"))
           .refusing(
-              StorageCapability.ERROR_LOG, "LVM does not record disk errors; see the kernel log")
+              StorageCapability.ERROR_LOG,
+              Message.of("LVM does not record disk errors; see the kernel log"))
           .refusing(
               StorageCapability.POOL_MESSAGES,
-              "pool messages would bypass LVM; use the volume and snapshot commands");
+              Message.of("pool messages would bypass LVM; use the volume and snapshot commands"));
 
   /// Plans a change.
   ///
@@ -84,8 +87,9 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
       case Change.RollBack c -> new RollbackPlanner(context, builder).rollBack(c);
       case Change.CreateVolume c when c.externalOrigin() != null ->
           throw new Unsupported(
-              "LVM cannot use a file as an external origin; create the volume and copy the"
-                  + " file into it");
+              Message.of(
+                  "LVM cannot use a file as an external origin; create the volume and copy the"
+                      + " file into it"));
       case Change.CreateVolume c -> volumes.create(c);
       case Change.BeginCopy c -> copies.begin(c);
       case Change.SealCopy c -> copies.seal(c.volume(), false);

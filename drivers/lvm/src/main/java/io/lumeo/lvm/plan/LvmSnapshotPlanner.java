@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.StorageException.Unsupported;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.CreateClone;
@@ -34,11 +35,13 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     if (!origin.isThin()) {
       throw new Refused(
-          ("%s is not thin, so its snapshot needs a store for changed blocks; specify the"
-                  + " store size")
-              .formatted(origin.fullName()));
+          Message.of(
+              "%s is not thin, so its snapshot needs a store for changed blocks; specify the"
+                  + " store size",
+              origin.fullName()));
     }
-    return planThin(origin, naming, change.active(), change.readOnly(), "snapshot").build();
+    return planThin(origin, naming, change.active(), change.readOnly(), Message.of("snapshot"))
+        .build();
   }
 
   private LogicalVolumeRow requireOrigin(String uuid) throws StorageException {
@@ -52,7 +55,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private LvmPlanBuilder planThin(
-      LogicalVolumeRow source, NameAndTags naming, boolean active, boolean readOnly, String kind)
+      LogicalVolumeRow source, NameAndTags naming, boolean active, boolean readOnly, Message kind)
       throws StorageException {
     LvmChangeValidator.checkPoolAcceptsSnapshot(context, source);
     return builder
@@ -82,7 +85,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(List.of("-n", name));
     arguments.addAll(addTagOptions(context, naming.tags()));
     arguments.add(context.qualify(sourceName));
-    var title = "take the thin snapshot %s".formatted(context.qualify(name));
+    var title = Message.of("take the thin snapshot %s", context.qualify(name));
     return LvmVolumePlanner.createStep(
         context, title, name, PlanStepCondition.CreatedVolumeKind.THIN, arguments);
   }
@@ -164,7 +167,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(addTagOptions(context, naming.tags()));
     arguments.addAll(List.of("--addtag", VolumeTags.sequence(context.group().group().sequence())));
     arguments.add(origin.fullName());
-    var title = "take the classic snapshot %s".formatted(context.qualify(name));
+    var title = Message.of("take the classic snapshot %s", context.qualify(name));
     return LvmVolumePlanner.createStep(
         context, title, name, PlanStepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT, arguments);
   }
@@ -186,10 +189,11 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var naming = builder.newClone(change);
     if (!source.isThin()) {
       throw new Unsupported(
-          "cannot clone %s: it is not thin; copy it to a new volume instead"
-              .formatted(source.fullName()));
+          Message.of(
+              "cannot clone %s: it is not thin; copy it to a new volume instead",
+              source.fullName()));
     }
-    return planThin(source, naming, change.active(), false, "clone")
+    return planThin(source, naming, change.active(), false, Message.of("clone"))
         .note(
             "the clone has its source's file system UUID; to activate it at boot, give it"
                 + " a new UUID, then run: %s",
@@ -202,25 +206,30 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireVisible(snapshot);
     if (!snapshot.isClassicSnapshot()) {
       throw new Refused(
-          "%s is not a classic snapshot and has no store of changed blocks to extend"
-              .formatted(snapshot.fullName()));
+          Message.of(
+              "%s is not a classic snapshot and has no store of changed blocks to extend",
+              snapshot.fullName()));
     }
     LvmChangeValidator.requireValidSnapshot(snapshot);
     LvmChangeValidator.requireStable(snapshot);
     LvmChangeValidator.requireNoShrink(
-        context, "the store of " + snapshot.fullName(), snapshot.sizeBytes(), change.sizeBytes());
+        context,
+        Message.of("the store of %s", snapshot.fullName()),
+        snapshot.sizeBytes(),
+        change.sizeBytes());
     var store = CowStoreSizer.of(snapshot, context.extentBytes());
     long now = context.extents(snapshot.sizeBytes());
     long extents = Math.min(context.extents(change.sizeBytes()), store.maxExtents());
     builder.affects(snapshot);
     if (extents <= now) {
       return builder.noChange(
-          "the store of %s already has this size or its maximum size"
-              .formatted(snapshot.fullName()));
+          Message.of(
+              "the store of %s already has this size or its maximum size", snapshot.fullName()));
     }
     context.checkFreeSpace(extents - now, List.of());
     var title =
-        "extend the store of %s to %s".formatted(snapshot.fullName(), context.formatSize(extents));
+        Message.of(
+            "extend the store of %s to %s", snapshot.fullName(), context.formatSize(extents));
     return builder
         .backUp()
         .step(VolumeGrowthPlanner.extendStep(context, title, snapshot, extents))

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.Activate;
 import io.lumeo.storage.plan.Change.CreateVolume;
@@ -20,7 +21,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   ExecutablePlan<LvmPlanStep> create(CreateVolume change) throws StorageException {
     var tags = builder.newVolume(change.name(), change.tags()).tags();
     if (change.sizeBytes() <= 0) {
-      throw new Refused("the volume size must be positive");
+      throw new Refused(Message.of("the volume size must be positive"));
     }
     if (change.keyFile() != null) {
       EncryptionPlanner.check(context, change.sizeBytes(), change.keyFile());
@@ -80,7 +81,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// The `lvcreate` step of any new volume, snapshot or pool.
   static LvmPlanStep createStep(
       LvmPlanContext context,
-      String title,
+      Message title,
       String name,
       PlanStepCondition.CreatedVolumeKind kind,
       List<String> arguments) {
@@ -98,7 +99,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       PlanStepCondition.CreatedVolumeKind kind,
       List<String> arguments) {
     return createStep(
-        context, "create volume %s".formatted(context.qualify(name)), name, kind, arguments);
+        context, Message.of("create volume %s", context.qualify(name)), name, kind, arguments);
   }
 
   ExecutablePlan<LvmPlanStep> activate(Activate change) throws StorageException {
@@ -110,7 +111,9 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     if (volume.active() == change.active()) {
       return builder.noChange(
-          "%s is already %s".formatted(volume.fullName(), change.active() ? "active" : "inactive"));
+          Message.of(
+              change.active() ? "%s is already active" : "%s is already inactive",
+              volume.fullName()));
     }
     if (LvmChangeValidator.hasMerge(volume)) {
       builder.backUp(); // deactivation can complete the merge
@@ -129,8 +132,9 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             .findFirst()
             .orElseThrow(() ->
                 new Refused(
-                    "a merge into %s is in progress; wait for it to finish"
-                        .formatted(volume.fullName())));
+                    Message.of(
+                        "a merge into %s is in progress; wait for it to finish",
+                        volume.fullName())));
     LvmChangeValidator.checkPoolAllowsDeletion(context, volume);
     if (!snapshot.mergeFailed()) {
       LvmChangeValidator.requireValidSnapshot(snapshot);
@@ -151,7 +155,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   private static LvmPlanStep thinMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
     return LvmPlanStep.of(
-            "complete the merge into %s".formatted(volume.fullName()),
+            Message.of("complete the merge into %s", volume.fullName()),
             refresh(volume),
             new PlanStepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
         .withPreconditions(new PlanStepCondition.NotInUse(volume.uuid(), volume.fullName()))
@@ -165,7 +169,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// Starts merging a classic snapshot. The merge continues after the command exits.
   private static LvmPlanStep beginMerge(LogicalVolumeRow volume) {
     return LvmPlanStep.of(
-            "begin the merge into %s".formatted(volume.fullName()),
+            Message.of("begin the merge into %s", volume.fullName()),
             refresh(volume),
             new PlanStepCondition.CommandSucceeded())
         .withPreconditions(new PlanStepCondition.NotInUse(volume.uuid(), volume.fullName()))
@@ -176,7 +180,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// see the merge end removes the snapshot.
   private static LvmPlanStep awaitMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
     return LvmPlanStep.of(
-            "wait until %s is merged".formatted(snapshot.fullName()),
+            Message.of("wait until %s is merged", snapshot.fullName()),
             LvmCommandBuilder.of(
                 "lvpoll", "--polloperation", "merge", "-i", "1", volume.fullName()),
             new PlanStepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
@@ -187,7 +191,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   static LvmPlanStep activateStep(LogicalVolumeRow volume, String name) {
     var full = volume.group() + "/" + name;
     return LvmPlanStep.of(
-            "activate %s".formatted(full),
+            Message.of("activate %s", full),
             LvmCommandBuilder.of("lvchange", "-ay", "-K", full),
             new PlanStepCondition.Active(volume.uuid(), full, true))
         .withPreconditions(new PlanStepCondition.Named(volume.uuid(), name))
@@ -197,7 +201,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   static LvmPlanStep deactivateStep(LogicalVolumeRow volume, String name) {
     var full = volume.group() + "/" + name;
     return LvmPlanStep.of(
-            "deactivate %s".formatted(full),
+            Message.of("deactivate %s", full),
             LvmCommandBuilder.of("lvchange", "-an", full),
             new PlanStepCondition.Active(volume.uuid(), full, false))
         .withPreconditions(
@@ -209,8 +213,9 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private ExecutablePlan<LvmPlanStep> deactivate(LogicalVolumeRow volume) throws StorageException {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot, and deactivating it would also deactivate its origin"
-              .formatted(volume.fullName()));
+          Message.of(
+              "%s is a classic snapshot, and deactivating it would also deactivate its origin",
+              volume.fullName()));
     }
     LvmChangeValidator.requireNotPool(volume);
     LvmChangeValidator.requireNotInUse(volume);
@@ -223,7 +228,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   static LvmPlanStep renameStep(LvmPlanContext context, LogicalVolumeRow volume, String newName) {
     return LvmPlanStep.of(
-            "rename %s to %s".formatted(volume.fullName(), newName),
+            Message.of("rename %s to %s", volume.fullName(), newName),
             LvmCommandBuilder.of("lvrename", context.groupName(), volume.name(), newName),
             new PlanStepCondition.Named(volume.uuid(), newName))
         .withPreconditions(
@@ -237,7 +242,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       LogicalVolumeRow volume, String name, SortedSet<String> add, SortedSet<String> remove) {
     var full = volume.group() + "/" + name;
     return LvmPlanStep.of(
-            "change the tags of %s".formatted(full),
+            Message.of("change the tags of %s", full),
             LvmCommandBuilder.of("lvchange", tagOptions(add, remove, full)),
             new PlanStepCondition.Tagged(volume.uuid(), full, add, remove))
         .withPreconditions(new PlanStepCondition.Named(volume.uuid(), name))
@@ -255,7 +260,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   static LvmPlanStep removeStep(LogicalVolumeRow volume) {
     return LvmPlanStep.of(
-            "permanently remove %s".formatted(volume.fullName()),
+            Message.of("permanently remove %s", volume.fullName()),
             LvmCommandBuilder.of("lvremove", "-y", volume.fullName()),
             new PlanStepCondition.Absent(volume.uuid(), volume.fullName()))
         .withPreconditions(

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.RollBack;
@@ -35,8 +36,9 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireSnapshotOf(snapshot, volume);
     if (volume.isThinSnapshot() && volume.readOnly()) {
       throw new Refused(
-          "cannot roll back %s: it is a read-only snapshot; clone it instead"
-              .formatted(volume.fullName()));
+          Message.of(
+              "cannot roll back %s: it is a read-only snapshot; clone it instead",
+              volume.fullName()));
     }
     checkNoLeftoverReplacement(volume);
     LvmChangeValidator.requireIntactStore(snapshot);
@@ -82,8 +84,9 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       if (!other.uuid().equals(volume.uuid())
           && other.tags().contains(VolumeTags.identity(volume.uuid()))) {
         throw new Refused(
-            "%s is left from an interrupted rollback; undo that plan first, or remove the leftover with lvremove"
-                .formatted(other.fullName()));
+            Message.of(
+                "%s is left from an interrupted rollback; undo that plan first, or remove the leftover with lvremove",
+                other.fullName()));
       }
     }
   }
@@ -129,9 +132,10 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private String preserveSnapshot(LogicalVolumeRow snapshot) throws StorageException {
     if (!snapshot.isThin()) {
       throw new Refused(
-          ("cannot keep classic snapshot %s because the merge consumes it; roll back"
-                  + " without keeping it, or copy it manually first")
-              .formatted(snapshot.fullName()));
+          Message.of(
+              "cannot keep classic snapshot %s because the merge consumes it; roll back"
+                  + " without keeping it, or copy it manually first",
+              snapshot.fullName()));
     }
     var merging = MERGING_NAME + context.id().shortId();
     builder.reserveName(merging);
@@ -140,7 +144,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .step(
             LvmPlanStep.on(
                     snapshot,
-                    "rename %s to %s, which will be merged".formatted(snapshot.fullName(), merging),
+                    Message.of(
+                        "rename %s to %s, which will be merged", snapshot.fullName(), merging),
                     LvmCommandBuilder.of("lvrename", context.groupName(), snapshot.name(), merging),
                     new PlanStepCondition.Named(snapshot.uuid(), merging))
                 .withUndo(
@@ -154,7 +159,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private void merge(LogicalVolumeRow volume, LogicalVolumeRow snapshot, String merging) {
     builder.step(
         LvmPlanStep.of(
-                "merge %s into %s".formatted(context.qualify(merging), volume.fullName()),
+                Message.of("merge %s into %s", context.qualify(merging), volume.fullName()),
                 LvmCommandBuilder.of("lvconvert", "--merge", "-i", "1", context.qualify(merging)),
                 new PlanStepCondition.Merging(context.groupUuid(), merging))
             .withPreconditions(
@@ -186,7 +191,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                 .withPreconditions(new PlanStepCondition.Named(snapshot.uuid(), snapshot.name())))
         .step(
             LvmPlanStep.of(
-                    "discard the current content of %s".formatted(name),
+                    Message.of("discard the current content of %s", name),
                     LvmCommandBuilder.of("lvremove", "-y", name),
                     new PlanStepCondition.Removed(volume.lvmUuid(), name))
                 .withPreconditions(
@@ -197,7 +202,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                 .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
             LvmPlanStep.of(
-                    "rename %s to %s".formatted(context.qualify(temporary), volume.name()),
+                    Message.of("rename %s to %s", context.qualify(temporary), volume.name()),
                     LvmCommandBuilder.of("lvrename", context.groupName(), temporary, volume.name()),
                     named)
                 .withPreconditions(replaced))
@@ -209,7 +214,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       builder.step(
           LvmPlanStep.on(
               volume,
-              "clear the activation skip flag of " + name,
+              Message.of("clear the activation skip flag of %s", name),
               LvmCommandBuilder.of("lvchange", "-kn", name),
               new PlanStepCondition.CommandSucceeded()));
     }
@@ -232,7 +237,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             inheritedTags(predecessor), List.of(), context.qualify(source)));
     return LvmVolumePlanner.createStep(
         context,
-        "take the thin snapshot %s".formatted(context.qualify(name)),
+        Message.of("take the thin snapshot %s", context.qualify(name)),
         name,
         PlanStepCondition.CreatedVolumeKind.THIN,
         arguments);
@@ -255,8 +260,9 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// Returns instructions for completing a deferred merge.
-  public static String pendingMergeMessage(String volume) {
-    return "the merge into %s waits until %s is not in use: unmount it, then run: %s"
-        .formatted(volume, volume, RemedyAction.ACTIVATE_VOLUME.of(volume).command());
+  public static Message pendingMergeMessage(String volume) {
+    return Message.of(
+        "the merge into %s waits until %s is not in use: unmount it, then run: %s",
+        volume, volume, RemedyAction.ACTIVATE_VOLUME.of(volume).command());
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.BeginCopy;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -34,9 +35,10 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static void requireZeroing(LogicalVolumeRow pool) throws Refused {
     if (!pool.segments().stream().allMatch(LvmSegmentRow::zeroes)) {
       throw new Refused(
-          ("%1$s does not zero new blocks, so a replicated snapshot could expose deleted"
-                  + " data; enable zeroing: lvchange --zero y %1$s")
-              .formatted(pool.fullName()));
+          Message.of(
+              "%1$s does not zero new blocks, so a replicated snapshot could expose deleted"
+                  + " data; enable zeroing: lvchange --zero y %1$s",
+              pool.fullName()));
     }
   }
 
@@ -65,8 +67,9 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var copied = VolumeTags.copySourceIn(base.tags());
     if ((copied.isEmpty() && !base.readOnly()) || !base.poolUuid().equals(change.pool())) {
       throw new Refused(
-          "cannot use %s as a base: it is not a complete replicated snapshot in that pool"
-              .formatted(base.fullName()));
+          Message.of(
+              "cannot use %s as a base: it is not a complete replicated snapshot in that pool",
+              base.fullName()));
     }
     return builder
         .affects(base)
@@ -83,7 +86,7 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireStable(volume);
     builder.affects(volume);
     if (!VolumeTags.isIncompleteCopy(volume.tags())) {
-      return builder.noChange("%s is not an incoming replicated snapshot".formatted(name));
+      return builder.noChange(Message.of("%s is not an incoming replicated snapshot", name));
     }
     LvmChangeValidator.requireNotInUse(volume);
     builder.backUp();
@@ -94,7 +97,7 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       builder.step(
           LvmPlanStep.on(
                   volume,
-                  "set %s read-only".formatted(name),
+                  Message.of("set %s read-only", name),
                   LvmCommandBuilder.of("lvchange", "--permission", "r", name),
                   new PlanStepCondition.ReadOnly(volume.uuid(), name))
               .withUndo(LvmCommandBuilder.of("lvchange", "--permission", "rw", name)));

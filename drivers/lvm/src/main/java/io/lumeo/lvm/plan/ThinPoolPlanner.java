@@ -7,6 +7,7 @@ import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.inventory.VolumeUsageCalculator;
 import io.lumeo.lvm.plan.PlanStepCondition.CreatedVolumeKind;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -45,7 +46,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     builder.reserveName(change.name());
 
     if (change.dataBytes() <= 0) {
-      throw new Refused("the pool size must be positive");
+      throw new Refused(Message.of("the pool size must be positive"));
     }
     long chunk = chunkBytes(change);
     LvmChangeValidator.checkChunkSize(chunk);
@@ -112,7 +113,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
     arguments.add(context.groupName());
     arguments.addAll(change.dataDevices());
-    var title = "create thin pool %s".formatted(context.qualify(change.name()));
+    var title = Message.of("create thin pool %s", context.qualify(change.name()));
     builder.step(
         LvmVolumePlanner.createStep(
             context, title, change.name(), CreatedVolumeKind.POOL, arguments));
@@ -142,7 +143,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     builder
         .step(
             LvmPlanStep.of(
-                    "convert the volumes to thin pool %s".formatted(pool),
+                    Message.of("convert the volumes to thin pool %s", pool),
                     LvmCommandBuilder.of("lvconvert", arguments),
                     new PlanStepCondition.IsPool(context.groupUuid(), change.name()))
                 .withPreconditions(
@@ -151,7 +152,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                 .withUndo(LvmCommandBuilder.of("lvremove", "-y", pool)))
         .step(
             LvmPlanStep.of(
-                "tag %s".formatted(pool),
+                Message.of("tag %s", pool),
                 LvmCommandBuilder.of("lvchange", tags),
                 context.createdCondition(change.name(), CreatedVolumeKind.POOL)));
   }
@@ -169,12 +170,15 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var pool = pool(change.pool());
     LvmChangeValidator.requireHealthyPool(context.host(), pool);
     LvmChangeValidator.requireNoShrink(
-        context, "the data of " + pool.fullName(), pool.sizeBytes(), change.sizeBytes());
+        context,
+        Message.of("the data of %s", pool.fullName()),
+        pool.sizeBytes(),
+        change.sizeBytes());
     builder.affects(pool);
     long now = context.extents(pool.sizeBytes());
     long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
-      return builder.noChange("the data of %s already has this size".formatted(pool.fullName()));
+      return builder.noChange(Message.of("the data of %s already has this size", pool.fullName()));
     }
     var demand = LvmExtentRequirement.of(part(pool, "data_lv", "_tdata"), wanted - now);
     demand.checkFreeSpace(context);
@@ -187,7 +191,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
           context.groupName(), implied);
     }
     var title =
-        "extend the data of %s to %s".formatted(pool.fullName(), context.formatSize(extents));
+        Message.of("extend the data of %s to %s", pool.fullName(), context.formatSize(extents));
     return builder
         .backUp()
         .step(VolumeGrowthPlanner.extendStep(context, title, pool, extents))
@@ -244,14 +248,17 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var pool = pool(change.pool());
     LvmChangeValidator.requireExtendableMetadata(context.host(), pool);
     LvmChangeValidator.requireNoShrink(
-        context, "the metadata of " + pool.fullName(), pool.metadataBytes(), change.sizeBytes());
+        context,
+        Message.of("the metadata of %s", pool.fullName()),
+        pool.metadataBytes(),
+        change.sizeBytes());
     LvmChangeValidator.checkMetadataSize(change.sizeBytes());
     builder.affects(pool);
     long now = context.extents(pool.metadataBytes());
     long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
       return builder.noChange(
-          "the metadata of %s already has this size".formatted(pool.fullName()));
+          Message.of("the metadata of %s already has this size", pool.fullName()));
     }
     var demand = LvmExtentRequirement.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
     long extents = now + demand.extents();
@@ -263,8 +270,9 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .step(
             LvmPlanStep.on(
                 pool,
-                "extend the metadata of %s to %s"
-                    .formatted(pool.fullName(), context.formatSize(extents)),
+                Message.of(
+                    "extend the metadata of %s to %s",
+                    pool.fullName(), context.formatSize(extents)),
                 LvmCommandBuilder.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
                 new PlanStepCondition.MetadataSizeAtLeast(pool.uuid(), pool.fullName(), size)))
         .expect(
@@ -284,9 +292,10 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireNoPriorRepair(context, pool);
     if (context.spareExtents() < context.extents(pool.metadataBytes())) {
       throw new Refused(
-          ("%s has no spare metadata volume large enough to repair the metadata of %s; free"
-                  + " enough space in the volume group and run: lvconvert --repair %s")
-              .formatted(context.groupName(), pool.fullName(), pool.fullName()));
+          Message.of(
+              "%s has no spare metadata volume large enough to repair the metadata of %s; free"
+                  + " enough space in the volume group and run: lvconvert --repair %s",
+              context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;
     var tags = List.of(VolumeTags.REPAIRED, VolumeTags.planTag(context.id()));
@@ -299,7 +308,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder
         .step(
             LvmPlanStep.of(
-                    "repair the metadata of %s".formatted(pool.fullName()),
+                    Message.of("repair the metadata of %s", pool.fullName()),
                     LvmCommandBuilder.of("lvconvert", "--repair", pool.fullName()),
                     new PlanStepCondition.Present(context.groupUuid(), old))
                 .withPreconditions(
@@ -309,7 +318,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                 .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
             LvmPlanStep.of(
-                "tag the old metadata",
+                Message.of("tag the old metadata"),
                 LvmCommandBuilder.of(
                     "lvchange", LvmVolumePlanner.tagOptions(tags, List.of(), context.qualify(old))),
                 context.createdCondition(old, CreatedVolumeKind.THICK)))
@@ -334,23 +343,23 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     builder
         .step(
             LvmPlanStep.of(
-                    "activate %s for reading".formatted(name),
+                    Message.of("activate %s for reading", name),
                     LvmCommandBuilder.of("lvchange", "-y", "-ay", name),
                     new PlanStepCondition.Active(metadata.uuid(), name, true))
                 .withUndo(deactivate))
         .step(
             LvmPlanStep.harmless(
-                    "dump the readable content of %s".formatted(name),
+                    Message.of("dump the readable content of %s", name),
                     List.of("thin_dump", "--repair", "-o", file, metadata.deviceMapperPath()))
                 .withSuccessCodes(0, 1)
                 .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
-            LvmPlanStep.harmless("compress the dump", List.of("gzip", "-f", file))
+            LvmPlanStep.harmless(Message.of("compress the dump"), List.of("gzip", "-f", file))
                 .withSuccessCodes(0, 1)
                 .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
             LvmPlanStep.of(
-                    "deactivate %s".formatted(name),
+                    Message.of("deactivate %s", name),
                     deactivate,
                     new PlanStepCondition.Active(metadata.uuid(), name, false))
                 .asHarmless())
@@ -384,15 +393,16 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     if (pool.active() && (now.equals("ignore") || mode.equals("ignore"))) {
       throw new Refused(
-          ("cannot turn discards on or off while %s is active; deactivate the pool and its"
-                  + " volumes first")
-              .formatted(pool.fullName()));
+          Message.of(
+              "cannot turn discards on or off while %s is active; deactivate the pool and its"
+                  + " volumes first",
+              pool.fullName()));
     }
     backUpOnce()
         .step(
             LvmPlanStep.on(
                     pool,
-                    "set the discard mode of %s to %s".formatted(pool.fullName(), mode),
+                    Message.of("set the discard mode of %s to %s", pool.fullName(), mode),
                     LvmCommandBuilder.of("lvchange", "--discards", mode, pool.fullName()),
                     new PlanStepCondition.Discards(pool.uuid(), pool.fullName(), mode))
                 .withUndo(LvmCommandBuilder.of("lvchange", "--discards", now, pool.fullName())))
@@ -410,11 +420,15 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .step(
             LvmPlanStep.on(
                     pool,
-                    "set the behavior of %s when full".formatted(name),
+                    Message.of("set the behavior of %s when full", name),
                     errorWhenFull(name, enabled),
                     done)
                 .withUndo(errorWhenFull(name, !enabled)))
-        .expect("%s", done.description());
+        .expect(
+            enabled
+                ? "when %s is full, writes fail immediately"
+                : "when %s is full, writes wait for space",
+            name);
   }
 
   private static List<String> errorWhenFull(String pool, boolean enabled) {
@@ -426,12 +440,13 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       case AutoExtend.Off _ -> null;
       case AutoExtend.ByPercent(var threshold, var step, _) when threshold < 50 ->
           throw new Refused(
-              "the auto-extend threshold must be 50 to 99 %% and the step 1 to 1000 %%, not %d %% and %d %%"
-                  .formatted(threshold, step));
+              Message.of(
+                  "the auto-extend threshold must be 50 to 99 %% and the step 1 to 1000 %%, not %d %% and %d %%",
+                  threshold, step));
       case AutoExtend.ByPercent by -> by.toRule();
       case AutoExtend.BySize _, AutoExtend.UpTo _ ->
           throw new StorageException.Unsupported(
-              "by itself, LVM extends a pool only by a percentage, without a maximum");
+              Message.of("by itself, LVM extends a pool only by a percentage, without a maximum"));
     };
   }
 
@@ -439,9 +454,10 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       throws StorageException {
     if (rule != null && !context.host().settings().monitoring()) {
       throw new Refused(
-          ("LVM monitoring is disabled on this host, so %s would never be extended; set"
-                  + " activation/monitoring to 1 in lvm.conf first")
-              .formatted(pool.fullName()));
+          Message.of(
+              "LVM monitoring is disabled on this host, so %s would never be extended; set"
+                  + " activation/monitoring to 1 in lvm.conf first",
+              pool.fullName()));
     }
     var profile =
         rule == null
@@ -451,12 +467,13 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     backUpOnce()
         .step(
             LvmPlanStep.harmless(
-                "create the profile directory", List.of("mkdir", "-p", "-m", "755", directory)))
+                Message.of("create the profile directory"),
+                List.of("mkdir", "-p", "-m", "755", directory)))
         .step(writeProfile(directory, profile, rule))
         .step(
             LvmPlanStep.on(
                     pool,
-                    "set the profile of %s to %s".formatted(pool.fullName(), profile),
+                    Message.of("set the profile of %s to %s", pool.fullName(), profile),
                     LvmCommandBuilder.of("lvchange", "--metadataprofile", profile, pool.fullName()),
                     new PlanStepCondition.HasProfile(pool.uuid(), pool.fullName(), profile))
                 .withUndo(restoreProfileCommand(pool)));
@@ -466,7 +483,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     builder.step(
         LvmPlanStep.of(
-                "enable dmeventd monitoring of %s".formatted(pool.fullName()),
+                Message.of("enable dmeventd monitoring of %s", pool.fullName()),
                 LvmCommandBuilder.of("lvchange", "--monitor", "y", pool.fullName()),
                 new PlanStepCondition.Monitored(pool.uuid(), pool.fullName()))
             .withPreconditions(new PlanStepCondition.Active(pool.uuid(), pool.fullName(), true)));
@@ -499,7 +516,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             .formatted(
                 rule == null ? 100 : rule.thresholdPercent(),
                 rule == null ? 20 : rule.stepPercent());
-    return LvmPlanStep.harmless("write the profile %s".formatted(file), List.of("tee", file))
+    return LvmPlanStep.harmless(Message.of("write the profile %s", file), List.of("tee", file))
         .withInput(text);
   }
 

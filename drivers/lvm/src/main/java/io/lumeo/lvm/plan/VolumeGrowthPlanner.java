@@ -7,6 +7,7 @@ import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.plan.Change.ExtendVolume;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -27,7 +28,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   ExecutablePlan<LvmPlanStep> extend(ExtendVolume change) throws StorageException {
     var volume = requireGrowable(change.volume());
     LvmChangeValidator.requireNoShrink(
-        context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
+        context, Message.verbatim(volume.fullName()), volume.sizeBytes(), change.sizeBytes());
     builder.affects(volume);
     boolean withFileSystem = growsFileSystem(volume, change.fileSystem());
     long now = context.extents(volume.sizeBytes());
@@ -75,7 +76,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireStable(volume);
     if (volume.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot; extend its store instead".formatted(volume.fullName()));
+          Message.of("%s is a classic snapshot; extend its store instead", volume.fullName()));
     }
     return volume;
   }
@@ -93,7 +94,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private void extendTo(
       LogicalVolumeRow volume, long extents, long wantedBytes, LvmExtentRequirement demand) {
     var name = volume.fullName();
-    var title = "extend %s to %s".formatted(name, context.formatSize(extents));
+    var title = Message.of("extend %s to %s", name, context.formatSize(extents));
     builder
         .backUp()
         .step(extendStep(context, title, volume, extents))
@@ -115,7 +116,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The `lvextend` step of a volume, a snapshot's store or a pool's data.
   static LvmPlanStep extendStep(
-      LvmPlanContext context, String title, LogicalVolumeRow volume, long extents) {
+      LvmPlanContext context, Message title, LogicalVolumeRow volume, long extents) {
     return LvmPlanStep.on(
         volume,
         title,
@@ -134,7 +135,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
           .note("%s already has this size, but its file system does not", volume.fullName())
           .build();
     }
-    return builder.noChange("%s already has this size".formatted(volume.fullName()));
+    return builder.noChange(Message.of("%s already has this size", volume.fullName()));
   }
 
   ExecutablePlan<LvmPlanStep> growFileSystem(GrowFileSystem change) throws StorageException {
@@ -142,7 +143,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     builder.affects(volume);
     var steps = contentGrowthSteps(volume, false);
     if (fileSystemFillsVolume(volume)) {
-      return builder.noChange("the file system already fills %s".formatted(volume.fullName()));
+      return builder.noChange(Message.of("the file system already fills %s", volume.fullName()));
     }
     steps.forEach(builder::step);
     return builder.expect("the file system fills %s", volume.fullName()).build();
@@ -161,28 +162,30 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       throws StorageException {
     if (!volume.active()) {
       throw new Refused(
-          "%s is inactive, so its content cannot be probed; activate it, or grow the volume only"
-              .formatted(volume.fullName()));
+          Message.of(
+              "%s is inactive, so its content cannot be probed; activate it, or grow the volume only",
+              volume.fullName()));
     }
     var content = context.content(volume);
     if (content.isLocked()) {
       throw new Refused(
-          "%s is encrypted and locked, so its content cannot be probed"
-              .formatted(volume.fullName()),
+          Message.of(
+              "%s is encrypted and locked, so its content cannot be probed", volume.fullName()),
           RemedyAction.UNLOCK_VOLUME
               .of(volume.fullName())
               .withInstruction("unlock it ({command}), or grow the volume only"));
     }
     if (content.ambivalent() || !isGrowable(content.type())) {
       throw new Refused(
-          ("%s contains %s, which Lumeo cannot grow; extend the volume only, and grow its"
-                  + " content manually")
-              .formatted(volume.fullName(), describe(content)));
+          Message.of(
+              "%s contains %s, which Lumeo cannot grow; extend the volume only, and grow its"
+                  + " content manually",
+              volume.fullName(), describe(content)));
     }
     if (volume.readOnly() || content.mountedReadOnly()) {
       throw new Refused(
-          "the file system on %s is read-only; make it writable first"
-              .formatted(volume.fullName()));
+          Message.of(
+              "the file system on %s is read-only; make it writable first", volume.fullName()));
     }
     var steps = new ArrayList<LvmPlanStep>();
     var unlocked = content.unlocked();
@@ -205,11 +208,13 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return EXT.contains(type) || type.equals("xfs");
   }
 
-  private static String describe(VolumeContent content) {
+  private static Message describe(VolumeContent content) {
     if (content.ambivalent()) {
-      return "multiple signatures";
+      return Message.of("multiple signatures");
     }
-    return content.type().isEmpty() ? "unrecognized data" : "a " + content.type();
+    return content.type().isEmpty()
+        ? Message.of("unrecognized data")
+        : Message.of("a %s", content.type());
   }
 
   private List<LvmPlanStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content)
@@ -217,7 +222,8 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
       throw new Refused(
-          "the XFS on %s can only grow while mounted; mount it first".formatted(volume.fullName()));
+          Message.of(
+              "the XFS on %s can only grow while mounted; mount it first", volume.fullName()));
     }
     return List.of(
         fileSystemStep(volume, FileSystemCommands.growXfs(content.mountPoints().getFirst())));
@@ -236,7 +242,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     // e2fsck exits with 1 after safe automatic repairs.
     var check =
         LvmPlanStep.harmless(
-                "check the file system on %s".formatted(volume.fullName()),
+                Message.of("check the file system on %s", volume.fullName()),
                 FileSystemCommands.repairExt(device, true))
             .withSuccessCodes(0, 1)
             .withTimeout(LvmPlanStep.LONG_TIMEOUT);
@@ -253,7 +259,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static LvmPlanStep fileSystemStep(LogicalVolumeRow volume, List<String> arguments) {
     return LvmPlanStep.on(
             volume,
-            "grow the file system on %s".formatted(volume.fullName()),
+            Message.of("grow the file system on %s", volume.fullName()),
             arguments,
             new PlanStepCondition.FileSystemFills(volume.uuid(), volume.fullName()))
         .withTimeout(LvmPlanStep.LONG_TIMEOUT);
@@ -266,17 +272,18 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireTool(context.inputs(), "fstrim", "util-linux");
     var content = context.content(volume);
     if (!content.mounted()) {
-      throw new Refused("cannot trim %s: it is not mounted".formatted(volume.fullName()));
+      throw new Refused(Message.of("cannot trim %s: it is not mounted", volume.fullName()));
     }
     if (content.mountedReadOnly()) {
-      throw new Refused("cannot trim %s: it is mounted read-only".formatted(volume.fullName()));
+      throw new Refused(Message.of("cannot trim %s: it is mounted read-only", volume.fullName()));
     }
     var unlocked = content.unlocked();
     if (unlocked != null && !unlocked.discards()) {
       throw new Refused(
-          ("%s was unlocked without discards, so a trim would free nothing; enable them:"
-                  + " cryptsetup refresh --allow-discards %s")
-              .formatted(volume.fullName(), unlocked.name()));
+          Message.of(
+              "%s was unlocked without discards, so a trim would free nothing; enable them:"
+                  + " cryptsetup refresh --allow-discards %s",
+              volume.fullName(), unlocked.name()));
     }
     var pool = context.group().volume(volume.pool());
     if (pool.isPresent()) {
@@ -290,7 +297,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .affects(volume)
         .step(
             LvmPlanStep.of(
-                    "trim %s".formatted(HumanFormat.sanitize(point)),
+                    Message.of("trim %s", HumanFormat.sanitize(point)),
                     FileSystemCommands.trim(point),
                     new PlanStepCondition.CommandSucceeded())
                 .withTimeout(LvmPlanStep.LONG_TIMEOUT))
@@ -300,8 +307,9 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static void requireDiscards(LogicalVolumeRow pool) throws Refused {
     if (pool.discards().equals("ignore")) {
       throw new Refused(
-          "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
-              .formatted(pool.fullName()));
+          Message.of(
+              "%s ignores discards, so a trim would free nothing; set its discards to passdown first",
+              pool.fullName()));
     }
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.lvm.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -63,14 +64,14 @@ class JournalTest {
     var steps = new ArrayList<LvmPlanStep>();
     for (var condition : CONDITIONS) {
       steps.add(
-          LvmPlanStep.of("do \"it\"", List.of("lvm", "x\ny"), condition)
+          LvmPlanStep.of(Message.of("do \"it\""), List.of("lvm", "x\ny"), condition)
               .withInput("input\n")
               .withUndo(List.of("lvm", "back"))
               .withPreconditions(condition, condition)
               .withSuccessCodes(0, 1)
               .withTimeout(Duration.ofSeconds(3)));
     }
-    steps.add(LvmPlanStep.harmless("look", List.of("true")));
+    steps.add(LvmPlanStep.harmless(Message.of("look"), List.of("true")));
     var plan =
         new Plan(
             PlanId.generate(NOW.plusSeconds(number), new Random(number)).text(),
@@ -79,7 +80,9 @@ class JournalTest {
             "g",
             12,
             List.of("p"),
-            steps.stream().map(LvmPlanStep::toPlanStep).toList(),
+            steps.stream()
+                .map(step -> new Plan.Step(step.title(), step.arguments(), step.undo()))
+                .toList(),
             List.of("e"),
             List.of("n"));
     return PlanJournalEntry.begin(new ExecutablePlan<>(plan, TAGS, steps), NOW);

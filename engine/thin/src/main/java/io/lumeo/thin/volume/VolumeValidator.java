@@ -2,6 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.metadata.DataBlockSize;
 import java.util.Collections;
@@ -27,9 +28,10 @@ public final class VolumeValidator {
   static void checkName(String name) throws StorageException {
     if (!NAME.matcher(name).matches() || name.equals(".") || name.equals("..")) {
       throw new StorageException.InvalidArgument(
-          ("invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
-                  + " '-', not starting with '-'")
-              .formatted(printable(name)));
+          Message.of(
+              "invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
+                  + " '-', not starting with '-'",
+              printable(name)));
     }
   }
 
@@ -37,8 +39,9 @@ public final class VolumeValidator {
     checkName(name);
     if (isDefaultName(name)) {
       throw new StorageException.InvalidArgument(
-          "names like '%s' are reserved for devices created outside Lumeo; choose another"
-              .formatted(name));
+          Message.of(
+              "names like '%s' are reserved for devices created outside Lumeo; choose another",
+              name));
     }
   }
 
@@ -63,8 +66,9 @@ public final class VolumeValidator {
     for (var tag : tags) {
       if (!TAG.matcher(tag).matches()) {
         throw new StorageException.InvalidArgument(
-            "invalid tag '%s': expected 1 to 255 letters, digits or '+_.:/=@-'"
-                .formatted(printable(tag)));
+            Message.of(
+                "invalid tag '%s': expected 1 to 255 letters, digits or '+_.:/=@-'",
+                printable(tag)));
       }
     }
     return Collections.unmodifiableSortedSet(new TreeSet<>(tags));
@@ -73,19 +77,20 @@ public final class VolumeValidator {
   static void checkSize(long sizeBytes) throws StorageException {
     if (sizeBytes <= 0 || sizeBytes % BlockDevice.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
-          "invalid volume size of %d bytes: expected a positive multiple of 512 bytes"
-              .formatted(sizeBytes));
+          Message.of(
+              "invalid volume size of %d bytes: expected a positive multiple of 512 bytes",
+              sizeBytes));
     }
     if (sizeBytes > MAX_BYTES) {
       throw new StorageException.InvalidArgument(
-          "a volume of %d bytes is too large; the maximum is %d".formatted(sizeBytes, MAX_BYTES));
+          Message.of("a volume of %d bytes is too large; the maximum is %d", sizeBytes, MAX_BYTES));
     }
   }
 
   static void checkQuota(@Nullable Long quotaBytes) throws StorageException {
     if (quotaBytes != null && quotaBytes < 0) {
       throw new StorageException.InvalidArgument(
-          "invalid quota of %d bytes: must not be negative".formatted(quotaBytes));
+          Message.of("invalid quota of %d bytes: must not be negative", quotaBytes));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.agent.change;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
 
@@ -18,8 +19,8 @@ public interface AdmissionCheck {
   record Allowed() implements Verdict {}
 
   /// The change is allowed with a warning.
-  record Warned(String reason) implements Verdict {}
+  record Warned(Message reason) implements Verdict {}
 
   /// The change is refused.
-  record Rejected(String reason) implements Verdict {}
+  record Rejected(Message reason) implements Verdict {}
 }

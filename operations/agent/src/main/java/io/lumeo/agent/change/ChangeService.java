@@ -7,6 +7,7 @@ import io.lumeo.audit.AuditSummary;
 import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
@@ -181,7 +182,7 @@ public final class ChangeService {
           continue;
         }
         throw new StorageException.StalePlan(
-            "the volume is being resized concurrently; check its size and retry");
+            Message.of("the volume is being resized concurrently; check its size and retry"));
       }
       var planned = new ChangeResult(plan, seen, Optional.empty());
       if (isDry) {

@@ -2,6 +2,7 @@ package io.lumeo.agent.change;
 
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.util.List;
@@ -13,6 +14,11 @@ public sealed interface JobActionResult {
 
   /// The result in one sentence.
   String message();
+
+  /// Returns the [#message] with its template, where it has one.
+  default Message description() {
+    return Message.verbatim(message());
+  }
 
   /// The action succeeded, or will complete by itself.
   ///
@@ -47,9 +53,15 @@ public sealed interface JobActionResult {
   record DryRun(Plan plan) implements JobActionResult {
     @Override
     public String message() {
+      return description().text();
+    }
+
+    @Override
+    public Message description() {
+      var titles = plan.steps().stream().map(Plan.Step::title).map(plan::message).toList();
       return plan.isEmpty()
-          ? "nothing would change"
-          : "would " + String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
+          ? Message.of("nothing would change")
+          : Message.of("would %s", Message.join(Message.of(", "), titles));
     }
   }
 

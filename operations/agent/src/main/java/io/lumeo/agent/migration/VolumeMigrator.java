@@ -18,6 +18,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.SectorSizes;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -158,7 +159,7 @@ public record VolumeMigrator(
           var sectors =
               SectorSizes.of(
                   endpoints.source().system(), moving, host.system(), there.pool().uuid());
-          return new Proposal(endpoints, addition, sectors.warnings());
+          return new Proposal(endpoints, addition, Message.texts(sectors.warnings()));
         });
   }
 

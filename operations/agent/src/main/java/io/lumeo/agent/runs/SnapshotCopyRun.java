@@ -18,6 +18,7 @@ import io.lumeo.copies.SnapshotCopyPreview;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.iostat.JobIoMeter;
@@ -118,17 +119,20 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   }
 
   /// Describes a proposed copy, to follow the word "would".
-  public static String summarize(SnapshotCopyPreview proposal) {
+  public static Message summarize(SnapshotCopyPreview proposal) {
     var bytes = HumanFormat.bytes(proposal.delta().bytes());
     if (proposal.existing().isPresent()) {
-      return "change nothing: the copy already exists";
+      return Message.of("change nothing: the copy already exists");
     }
-    return proposal
+    var transfer =
+        proposal
             .base()
-            .map(
-                base -> "transfer %s, incremental from %s".formatted(bytes, base.snapshot().name()))
-            .orElse("transfer %s, a full copy".formatted(bytes))
-        + (proposal.resumable().isPresent() ? ", minus the data already transferred" : "");
+            .map(base ->
+                Message.of("transfer %s, incremental from %s", bytes, base.snapshot().name()))
+            .orElse(Message.of("transfer %s, a full copy", bytes));
+    return proposal.resumable().isPresent()
+        ? Message.of("%s, minus the data already transferred", transfer)
+        : transfer;
   }
 
   /// Describes a completed copy.
@@ -152,11 +156,14 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     return warnings.stream().map("; warning: %s"::formatted).collect(Collectors.joining());
   }
 
-  /// The warnings of a dry run, formatted to follow its description.
-  public static String planWarnings(ManagedHost from, Volume volume, SnapshotCopyTarget to)
+  /// Appends the warnings of a dry run to its description.
+  public static Message withWarnings(
+      Message description, ManagedHost from, Volume volume, SnapshotCopyTarget to)
       throws StorageException {
-    return suffix(
-        SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid()).warnings());
+    return SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid())
+        .warnings()
+        .stream()
+        .reduce(description, (text, warning) -> Message.of("%s; warning: %s", text, warning));
   }
 
   /// Copies a snapshot, or resumes an interrupted copy.

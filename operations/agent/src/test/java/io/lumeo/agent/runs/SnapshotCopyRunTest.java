@@ -103,7 +103,7 @@ class SnapshotCopyRunTest {
     alpha.overwrite(home, new VolumeRange(MIB, MIB));
     var tuesday = snapshot("tuesday");
     var job = job(tuesday);
-    assertThat(SnapshotCopyRun.summarize(run().dryRun(job)))
+    assertThat(SnapshotCopyRun.summarize(run().dryRun(job)).text())
         .isEqualTo("transfer 1 MiB, incremental from monday");
     var second = copy(tuesday);
     assertThat(SnapshotCopyRun.summarize(job, second))
@@ -137,7 +137,8 @@ class SnapshotCopyRunTest {
     var first = copy(monday);
     var applied = backup.applied().size();
     var job = job(monday);
-    assertThat(SnapshotCopyRun.summarize(run().dryRun(job))).contains("the copy already exists");
+    assertThat(SnapshotCopyRun.summarize(run().dryRun(job)).text())
+        .contains("the copy already exists");
     var again = run().copy(job, ProgressMonitor.none());
     assertThat(again.volume()).isEqualTo(first.volume());
     assertThat(SnapshotCopyRun.summarize(job, again))

@@ -20,6 +20,7 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
@@ -1579,7 +1580,9 @@ class SnapshotSchedulerTest {
     var snapshot = snapshots().getFirst();
     var restores = new SnapshotOperations(fixture.changes(), fixture.recorder(), "uid:0", "local");
     var warning =
-        fixture.changes().guardedBy((_, _) -> new AdmissionCheck.Warned("the pool is small"));
+        fixture
+            .changes()
+            .guardedBy((_, _) -> new AdmissionCheck.Warned(Message.of("the pool is small")));
 
     assertThat(
             new SnapshotOperations(warning, fixture.recorder(), "uid:0", "local")

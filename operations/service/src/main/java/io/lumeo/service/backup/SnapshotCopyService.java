@@ -5,6 +5,7 @@ import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
@@ -166,14 +167,19 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   private OperationResult dryRun(
       SnapshotCopyRun run, ResolvedSnapshot found, SnapshotCopyRun.Job job) throws IOException {
     var target = job.to();
-    var warnings = SnapshotCopyRun.planWarnings(found.host(), found.snapshot(), target);
+
     if (!found.snapshot().isSnapshot()) {
       var _ =
           found
               .host()
               .system()
               .plan(TransferSnapshots.creation(found, target.pool().uuid(), context.now()));
-      return found.dryRun("take a snapshot and copy it to " + target.host().name() + warnings);
+      var description = Message.of("take a snapshot and copy it to %s", target.host().name());
+      return new OperationResult(
+          found.system(),
+          found.name(),
+          OperationResult.Status.DRY_RUN,
+          SnapshotCopyRun.withWarnings(description, found.host(), found.snapshot(), target));
     }
     var proposal = run.dryRun(job);
     var status =
@@ -181,7 +187,11 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             ? OperationResult.Status.UP_TO_DATE
             : OperationResult.Status.DRY_RUN;
     return new OperationResult(
-        found.system(), found.name(), status, SnapshotCopyRun.summarize(proposal) + warnings);
+        found.system(),
+        found.name(),
+        status,
+        SnapshotCopyRun.withWarnings(
+            SnapshotCopyRun.summarize(proposal), found.host(), found.snapshot(), target));
   }
 
   private void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {

@@ -10,6 +10,7 @@ import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolStatusLineView;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Remedy;
@@ -271,24 +272,25 @@ public final class PoolServerClient {
   /// The failure that the server has reported.
   static StorageException toFailure(ErrorResponse error) {
     var reason = error.reason();
+    var message = error.messages() == null ? Message.verbatim(reason) : error.messages().getFirst();
     var steps = error.remedies().toArray(Remedy[]::new);
     return switch (error.code()) {
-      case NOT_FOUND -> new StorageException.NotFound(reason, steps);
-      case ALREADY_EXISTS -> new StorageException.AlreadyExists(reason, steps);
-      case BUSY, TOO_MANY -> new StorageException.Busy(reason, steps);
-      case MOVED, CHANGED -> new StorageException.StalePlan(reason, steps);
-      case DENIED, UNAUTHORIZED -> new StorageException.Denied(reason, steps);
-      case READ_ONLY -> new StorageException.ReadOnly(reason, steps);
-      case REFUSED -> new StorageException.Refused(reason, steps);
-      case UNSUPPORTED -> new StorageException.Unsupported(reason, steps);
-      case OUT_OF_SPACE -> new StorageException.OutOfSpace(reason, steps);
-      case DAMAGED -> new StorageException.Damaged(reason, new IOException(error.title()), steps);
+      case NOT_FOUND -> new StorageException.NotFound(message, steps);
+      case ALREADY_EXISTS -> new StorageException.AlreadyExists(message, steps);
+      case BUSY, TOO_MANY -> new StorageException.Busy(message, steps);
+      case MOVED, CHANGED -> new StorageException.StalePlan(message, steps);
+      case DENIED, UNAUTHORIZED -> new StorageException.Denied(message, steps);
+      case READ_ONLY -> new StorageException.ReadOnly(message, steps);
+      case REFUSED -> new StorageException.Refused(message, steps);
+      case UNSUPPORTED -> new StorageException.Unsupported(message, steps);
+      case OUT_OF_SPACE -> new StorageException.OutOfSpace(message, steps);
+      case DAMAGED -> new StorageException.Damaged(message, steps);
       case PARTIAL ->
           new StorageException.PartiallyApplied(reason, new IOException(error.title()), steps);
       case FAILED -> new StorageException.Unavailable(reason, steps);
       case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageException.TimedOut(reason, steps);
       case OUT_OF_RANGE, INVALID_ARGUMENT, TOO_LARGE ->
-          new StorageException.InvalidArgument(reason, steps);
+          new StorageException.InvalidArgument(message, steps);
       case COMMAND_FAILED,
           IO_ERROR,
           INTERNAL,

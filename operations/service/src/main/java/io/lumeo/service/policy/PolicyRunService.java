@@ -15,6 +15,7 @@ import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
@@ -77,8 +78,11 @@ public record PolicyRunService(ServiceContext context) {
     for (var settings : policy.settings().backups()) {
       if (context.dryRun()) {
         results.add(
-            OperationResult.dryRun(
-                    run.name(), settings.name(), "back up to " + settings.repository().address())
+            new OperationResult(
+                    run.name(),
+                    settings.name(),
+                    OperationResult.Status.DRY_RUN,
+                    Message.of("back up to %s", settings.repository().address()))
                 .withVerb("backup.create"));
       } else {
         try (var progress = context.progress(ProgressActivity.TRANSFER)) {

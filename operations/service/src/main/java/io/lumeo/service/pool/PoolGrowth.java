@@ -9,6 +9,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.problem.Message;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
@@ -19,7 +20,6 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.property.AutoExtend;
 import io.lumeo.storage.property.PropertyValues;
@@ -27,7 +27,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /// Presents the growth of a pool as one property. The pool's system stores and follows it if it
 /// can, which needs no agent. Otherwise it is a growth rule in the configuration.
@@ -119,23 +118,25 @@ record PoolGrowth(
 
   /// Shows the edit as the first step of the system's plan, which may have no others.
   private static ChangeResult withRuleStep(ChangeResult result, PropertyValues growth) {
-    var step =
-        new Plan.Step("set %s in the pool's growth rule".formatted(growth), List.of(), List.of());
-    var effect = "the configuration has %s for the pool".formatted(growth);
+    var step = Message.of("set %s in the pool's growth rule", growth);
+    var effect = Message.of("the configuration has %s for the pool", growth);
     var plan = result.plan();
     return new ChangeResult(
-        plan.withSteps(Stream.concat(Stream.of(step), plan.steps().stream()).toList())
-            .withExpectedAndNotes(
-                Stream.concat(plan.expected().stream(), Stream.of(effect)).toList(),
-                plan.isEmpty() ? List.of() : plan.notes()),
+        plan.withFirstStep(step)
+            .withEffect(effect)
+            .withNotes(plan.isEmpty() ? List.of() : plan.notes()),
         result.inventory(),
         result
             .outcome()
             .map(outcome ->
                 plan.isEmpty()
                     ? new PlanOutcome(
-                        plan.id(), PlanOutcome.Result.DONE, List.of(), List.of(effect), List.of())
-                    : outcome.withEffect(effect)));
+                        plan.id(),
+                        PlanOutcome.Result.DONE,
+                        List.of(),
+                        List.of(effect.text()),
+                        List.of())
+                    : outcome.withEffect(effect.text())));
   }
 
   /// Also true if no rule could do it either, so that the system's refusal is reported.

@@ -15,6 +15,7 @@ import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.TargetSpaceChecker;
 import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.nbd.server.TemporaryNbdServer;
+import io.lumeo.problem.Message;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.change.ChangeRunner;
@@ -146,7 +147,7 @@ public record DiskImageService(LocalServiceContext context) {
     var system = handle.host().system();
     var names = handle.resolverFactory().apply(system.basicInventory());
     var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
-    VolumeDamage.checkIntact("export", address.path(), volume);
+    VolumeDamage.checkIntact(Message.of("export"), address.path(), volume);
     var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
     // Another user may own the directory, so the file is never opened by name.
     try (var directory = TrustedDirectory.openParentOf(file);

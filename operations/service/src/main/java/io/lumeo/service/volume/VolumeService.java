@@ -241,7 +241,7 @@ public record VolumeService(ServiceContext context) {
       after.removeAll(tagging.remove());
       after.addAll(tagging.add());
       changes.add(tagging);
-      results.add(VolumeTags.describe(after));
+      results.add(VolumeTags.describe(after).text());
     }
     // The plan of new replica counts has effects and warnings that a summary would hide.
     return properties.replicaCounts().isEmpty()

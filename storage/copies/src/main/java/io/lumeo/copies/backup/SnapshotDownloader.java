@@ -12,6 +12,7 @@ import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.TargetSpaceChecker;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.TaskPipeline;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -385,7 +386,8 @@ public final class SnapshotDownloader {
       SnapshotCopier.ChangeApplier applier)
       throws StorageException {
     applier.applyOrThrow(target, new Change.CompleteCopy(copy));
-    return new SnapshotCopyResult(copy, name, fetchedBytes, base, false, sectorSizes().warnings());
+    return new SnapshotCopyResult(
+        copy, name, fetchedBytes, base, false, Message.texts(sectorSizes().warnings()));
   }
 
   /// Compares a read-only snapshot with the backup.

@@ -13,6 +13,7 @@ import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
@@ -191,7 +192,7 @@ public final class SnapshotUploader {
 
   private void checkIntact(Volume current) throws Damaged {
     VolumeDamage.checkIntact(
-        "back up", new VolumeNameResolver(inventory).address(snapshot).path(), current);
+        Message.of("back up"), new VolumeNameResolver(inventory).address(snapshot).path(), current);
   }
 
   private UploadPlan plan(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
@@ -246,7 +247,7 @@ public final class SnapshotUploader {
     var found = SnapshotScrubber.check(source, older, base, slots, applier, progress);
     for (var volume : found.damaged()) {
       if (volume.uuid().equals(snapshot.uuid())) {
-        throw DamageMark.refusal("back up", volume.name(), volume.damaged());
+        throw DamageMark.refusal(Message.of("back up"), volume.name(), volume.damaged());
       }
     }
     return found.warnings();

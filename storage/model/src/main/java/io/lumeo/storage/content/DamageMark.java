@@ -1,8 +1,8 @@
 package io.lumeo.storage.content;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import java.util.Collection;
 import java.util.List;
@@ -44,7 +44,7 @@ public record DamageMark(VolumeRange range, String damaged, String good) {
   ///
   /// @param action what is refused: `clone`
   /// @throws StorageException.Damaged if it has known damage
-  public static void checkIntact(String action, String name, Collection<String> tags)
+  public static void checkIntact(Message action, String name, Collection<String> tags)
       throws StorageException.Damaged {
     var marks = in(tags);
     if (!marks.isEmpty()) {
@@ -54,9 +54,9 @@ public record DamageMark(VolumeRange range, String damaged, String good) {
 
   /// The error of [#checkIntact].
   public static StorageException.Damaged refusal(
-      String action, String name, List<VolumeRange> ranges) {
+      Message action, String name, List<VolumeRange> ranges) {
     return new StorageException.Damaged(
-        "cannot %s %s: its data is damaged at %s".formatted(action, name, describe(ranges)),
+        Message.of("cannot %s %s: its data is damaged at %s", action, name, describe(ranges)),
         RemedyAction.SCRUB_POOL
             .of()
             .withInstruction(
@@ -69,17 +69,19 @@ public record DamageMark(VolumeRange range, String damaged, String good) {
   }
 
   /// Formats the first ranges for a sentence: `bytes 512-1023, 4096-8191`.
-  public static String describe(List<VolumeRange> ranges) {
-    return ranges.stream()
-        .limit(MAX_SHOWN)
-        .map(range -> range.offset() + "-" + (range.end() - 1))
-        .collect(
-            Collectors.joining(
-                ", ",
-                "bytes ",
-                ranges.size() > MAX_SHOWN
-                    ? " and " + HumanFormat.count(ranges.size() - MAX_SHOWN, "other range")
-                    : ""));
+  public static Message describe(List<VolumeRange> ranges) {
+    var shown =
+        ranges.stream()
+            .limit(MAX_SHOWN)
+            .map(range -> range.offset() + "-" + (range.end() - 1))
+            .collect(Collectors.joining(", "));
+    int others = ranges.size() - MAX_SHOWN;
+    return others <= 0
+        ? Message.of("bytes %s", shown)
+        : Message.of(
+            others == 1 ? "bytes %s and %d other range" : "bytes %s and %d other ranges",
+            shown,
+            others);
   }
 
   /// The tag for [#in].

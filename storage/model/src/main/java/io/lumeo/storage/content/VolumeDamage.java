@@ -1,6 +1,7 @@
 package io.lumeo.storage.content;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Objects;
@@ -32,7 +33,7 @@ public record VolumeDamage(VolumeRange range, @Nullable String lostWith) {
   ///
   /// @param action what is refused: `back up`
   /// @throws StorageException.Damaged if it would
-  public static void checkIntact(String action, String name, Volume volume)
+  public static void checkIntact(Message action, String name, Volume volume)
       throws StorageException.Damaged {
     if (!DamageMark.in(volume.tags()).isEmpty()
         || of(volume).stream().anyMatch(one -> one.lostWith != null)) {

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
@@ -429,7 +430,7 @@ public final class VolumeTags {
     var holder = valueOf(HOLD, tags);
     if (holder.isPresent()) {
       throw new Refused(
-          "%s is held by %s".formatted(name, HumanFormat.sanitize(holder.get())),
+          Message.of("%s is held by %s", name, HumanFormat.sanitize(holder.get())),
           RemedyAction.RELEASE_SNAPSHOT
               .of(name, holder.get())
               .withInstruction("release it first: {command}"));
@@ -444,7 +445,7 @@ public final class VolumeTags {
     var name = trashedNameIn(tags);
     if (name.isPresent()) {
       throw new Refused(
-          "%s is in the trash".formatted(HumanFormat.sanitize(name.get())),
+          Message.of("%s is in the trash", HumanFormat.sanitize(name.get())),
           RemedyAction.RESTORE_FROM_TRASH.of().withInstruction("restore it first ({command})"));
     }
   }
@@ -461,8 +462,8 @@ public final class VolumeTags {
     for (var tag : tags) {
       if (isReserved(tag)) {
         throw new Refused(
-            "the tag %s is reserved by Lumeo and cannot be added or removed manually"
-                .formatted(tag));
+            Message.of(
+                "the tag %s is reserved by Lumeo and cannot be added or removed manually", tag));
       }
     }
   }
@@ -474,7 +475,8 @@ public final class VolumeTags {
     if (tags.stream()
         .anyMatch(tag -> PropertyTags.isProperty(tag) || VolumeGrant.parse(tag).isPresent())) {
       throw new Refused(
-          "grants and properties are not tags; grant, revoke or set them with their own commands");
+          Message.of(
+              "grants and properties are not tags; grant, revoke or set them with their own commands"));
     }
   }
 
@@ -536,9 +538,11 @@ public final class VolumeTags {
   }
 
   /// Formats the user tags for a sentence: `the tags a, b` or `no tags`.
-  public static String describe(Collection<String> tags) {
+  public static Message describe(Collection<String> tags) {
     var shown = tags.stream().filter(tag -> !isInternal(tag)).toList();
-    return shown.isEmpty() ? "no tags" : "the tags " + String.join(", ", shown);
+    return shown.isEmpty()
+        ? Message.of("no tags")
+        : Message.of("the tags %s", String.join(", ", shown));
   }
 
   private static boolean isReserved(String tag) {

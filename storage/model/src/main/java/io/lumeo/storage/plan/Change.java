@@ -5,6 +5,7 @@ import io.lumeo.common.json.FormerSubtypes;
 import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -573,7 +574,7 @@ public sealed interface Change {
     public void check(String name, Collection<String> tags) throws StorageException.Refused {
       if (onlyFromTrash && !VolumeTags.isInTrash(tags)) {
         throw new StorageException.Refused(
-            "%s is no longer in the trash, so it is not removed".formatted(name));
+            Message.of("%s is no longer in the trash, so it is not removed", name));
       }
     }
 

@@ -1,10 +1,12 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Describes the data that a change would destroy, to warn the user beforehand.
 public final class DataLossWarning {
@@ -13,43 +15,56 @@ public final class DataLossWarning {
   /// Describes the loss in one sentence; empty if nothing is lost.
   ///
   /// @param inventory the inventory of the affected system
-  public static Optional<String> of(Change change, Inventory inventory) {
+  public static Optional<Message> of(Change change, Inventory inventory) {
     if (!(change instanceof Change.Destructive destructive)) {
       return Optional.empty();
     }
     return Optional.ofNullable(
         switch (destructive) {
           case Change.Trash(var volume, _) ->
-              "%s will be moved to the trash and become unavailable"
-                  .formatted(volume(inventory, volume));
+              Message.of(
+                  "%s will be moved to the trash and become unavailable",
+                  volume(inventory, volume));
           case Change.Purge(var volume) ->
-              "%s will be permanently deleted".formatted(volume(inventory, volume));
+              Message.of("%s will be permanently deleted", volume(inventory, volume));
           case Change.Delete(var volume, _) ->
-              "%s will be permanently deleted".formatted(volume(inventory, volume));
+              Message.of("%s will be permanently deleted", volume(inventory, volume));
           case Change.ShrinkVolume(var volume, var bytes) ->
-              "the data of %s beyond %s will be lost"
-                  .formatted(volume(inventory, volume), HumanFormat.bytes(bytes));
+              Message.of(
+                  "the data of %s beyond %s will be lost",
+                  volume(inventory, volume), HumanFormat.bytes(bytes));
           case Change.SendPoolMessage(_, var message) ->
               message.strip().toLowerCase(Locale.ROOT).startsWith("delete")
-                  ? "'%s' will permanently delete a thin device"
-                      .formatted(HumanFormat.sanitize(message))
+                  ? Message.of(
+                      "'%s' will permanently delete a thin device", HumanFormat.sanitize(message))
                   : null;
           case Change.RollBack(var volume, var snapshot, var keepsSnapshot, var safety) ->
-              "%s will be rolled back to %s"
-                      .formatted(volume(inventory, volume), volume(inventory, snapshot))
-                  + (safety == null
-                      ? ", and its current content will be lost"
-                      : "; its current content will be kept in snapshot " + safety)
-                  + (keepsSnapshot
-                      ? ""
-                      : "; the rollback will consume the snapshot that it restores");
+              rollback(
+                  volume(inventory, volume), volume(inventory, snapshot), keepsSnapshot, safety);
           case Change.RepairPoolMetadata(var pool) ->
-              "the metadata of %s will be rebuilt from its readable parts"
-                  .formatted(pool(inventory, pool));
+              Message.of(
+                  "the metadata of %s will be rebuilt from its readable parts",
+                  pool(inventory, pool));
           case Change.RestoreGroupMetadata(var group, var backup) ->
-              "the metadata of %s will be replaced by backup %s"
-                  .formatted(pool(inventory, group), backup);
+              Message.of(
+                  "the metadata of %s will be replaced by backup %s",
+                  pool(inventory, group), backup);
         });
+  }
+
+  private static Message rollback(
+      String volume, String snapshot, boolean keepsSnapshot, @Nullable String safety) {
+    var content =
+        safety == null
+            ? Message.of(
+                "%s will be rolled back to %s, and its current content will be lost",
+                volume, snapshot)
+            : Message.of(
+                "%s will be rolled back to %s; its current content will be kept in snapshot %s",
+                volume, snapshot, safety);
+    return keepsSnapshot
+        ? content
+        : Message.of("%s; the rollback will consume the snapshot that it restores", content);
   }
 
   /// For a trashed volume, uses its former name.

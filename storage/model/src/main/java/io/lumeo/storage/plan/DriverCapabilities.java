@@ -1,6 +1,7 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException.Unsupported;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.StorageCapability;
 import java.util.HashMap;
@@ -12,14 +13,14 @@ import java.util.Set;
 /// first, so a new change with a new capability is refused by every other driver without an edit.
 /// Whether a particular pool or volume allows the change is the planner's decision. Immutable.
 public final class DriverCapabilities {
-  private final String system;
+  private final Message system;
   private final Set<StorageCapability> supported;
   private final Map<StorageCapability, Refusal> refusals;
 
-  private record Refusal(String message, List<Remedy> remedies) {}
+  private record Refusal(Message message, List<Remedy> remedies) {}
 
   private DriverCapabilities(
-      String system, Set<StorageCapability> supported, Map<StorageCapability, Refusal> refusals) {
+      Message system, Set<StorageCapability> supported, Map<StorageCapability, Refusal> refusals) {
     this.system = system;
     this.supported = supported;
     this.refusals = refusals;
@@ -28,14 +29,14 @@ public final class DriverCapabilities {
   /// Declares the capabilities of a driver.
   ///
   /// @param system the system or its kind, for messages: `a cluster`
-  public static DriverCapabilities of(String system, Set<StorageCapability> supported) {
+  public static DriverCapabilities of(Message system, Set<StorageCapability> supported) {
     return new DriverCapabilities(system, Set.copyOf(supported), Map.of());
   }
 
   /// Returns a copy that refuses a missing capability with a message of its own, which can name an
   /// alternative.
   public DriverCapabilities refusing(
-      StorageCapability missing, String message, Remedy... remedies) {
+      StorageCapability missing, Message message, Remedy... remedies) {
     if (supported.contains(missing)) {
       throw new IllegalArgumentException("%s supports %s".formatted(system, missing));
     }
@@ -63,6 +64,6 @@ public final class DriverCapabilities {
 
   /// Returns the error for a change that the driver does not plan.
   public Unsupported unsupported(Change change) {
-    return new Unsupported("%s does not support %s".formatted(system, change.kind()));
+    return new Unsupported(Message.of("%s does not support %s", system, change.kind()));
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Collection;
@@ -58,8 +59,8 @@ public final class IncompleteCopyValidator {
   }
 
   /// The error message for an attempt to use an incomplete copy.
-  public static String errorMessage(String name) {
-    return "'%s' is an incomplete copy; run the copy again to resume it, or delete it"
-        .formatted(name);
+  public static Message errorMessage(String name) {
+    return Message.of(
+        "'%s' is an incomplete copy; run the copy again to resume it, or delete it", name);
   }
 }

@@ -2,10 +2,13 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The ordered steps that apply a change, computed before anything is modified.
 ///
@@ -16,6 +19,8 @@ import java.util.stream.Stream;
 /// @param expected descriptions of the expected effects
 /// @param notes information for the user, such as rounding, irreversible steps or delays
 /// @param warnings risks that a safety check found without rejecting the change
+/// @param messages the titles, effects, notes and warnings with their templates, in any order; null
+///   in a journal, and from a server of release 0.3.0
 @RecordBuilder
 public record Plan(
     String id,
@@ -27,10 +32,11 @@ public record Plan(
     List<Step> steps,
     List<String> expected,
     List<String> notes,
-    List<String> warnings)
+    List<String> warnings,
+    @OmitIfNull @Nullable List<Message> messages)
     implements PlanRecordBuilder.With {
 
-  /// A plan without warnings, as a driver builds it.
+  /// A plan without warnings and messages.
   public Plan(
       String id,
       String system,
@@ -41,7 +47,8 @@ public record Plan(
       List<Step> steps,
       List<String> expected,
       List<String> notes) {
-    this(id, system, change, pool, sequence, preconditions, steps, expected, notes, List.of());
+    this(
+        id, system, change, pool, sequence, preconditions, steps, expected, notes, List.of(), null);
   }
 
   /// One step of a plan.
@@ -52,8 +59,41 @@ public record Plan(
   public record Step(String title, List<String> arguments, List<String> undo) {}
 
   /// A copy with an additional warning.
-  public Plan withWarning(String warning) {
-    return withWarnings(Stream.concat(warnings.stream(), Stream.of(warning)).toList());
+  public Plan withWarning(Message warning) {
+    return describedBy(warning)
+        .withWarnings(Stream.concat(warnings.stream(), Stream.of(warning.text())).toList());
+  }
+
+  /// Returns a copy with an additional expected effect.
+  public Plan withEffect(Message effect) {
+    return describedBy(effect)
+        .withExpected(Stream.concat(expected.stream(), Stream.of(effect.text())).toList());
+  }
+
+  /// Returns a copy with an additional note.
+  public Plan withNote(Message note) {
+    return describedBy(note)
+        .withNotes(Stream.concat(notes.stream(), Stream.of(note.text())).toList());
+  }
+
+  /// Returns a copy that starts with an additional step, which is not a command.
+  public Plan withFirstStep(Message title) {
+    var step = new Step(title.text(), List.of(), List.of());
+    return describedBy(title).withSteps(Stream.concat(Stream.of(step), steps.stream()).toList());
+  }
+
+  private Plan describedBy(Message added) {
+    var known = messages == null ? Stream.<Message>empty() : messages.stream();
+    return withMessages(Stream.concat(known, Stream.of(added)).toList());
+  }
+
+  /// Returns the message for one of this plan's texts.
+  public Message message(String text) {
+    return Stream.ofNullable(messages)
+        .flatMap(List::stream)
+        .filter(message -> message.text().equals(text))
+        .findFirst()
+        .orElseGet(() -> Message.verbatim(text));
   }
 
   /// True if there is nothing to do.
@@ -78,12 +118,7 @@ public record Plan(
         || !steps.equals(replanned.steps)
         || !preconditions.equals(replanned.preconditions)) {
       throw new StorageException.StalePlan(
-          "the pool has changed, so the plan is out of date; plan again");
+          Message.of("the pool has changed, so the plan is out of date; plan again"));
     }
-  }
-
-  /// Returns a copy with other expected results and notes.
-  public Plan withExpectedAndNotes(List<String> expected, List<String> notes) {
-    return with().expected(expected).notes(notes).build();
   }
 }

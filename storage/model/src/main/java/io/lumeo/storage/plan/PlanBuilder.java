@@ -9,6 +9,7 @@ import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
@@ -23,14 +24,13 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +63,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     final List<String> expected = new ArrayList<>();
     final List<String> notes = new ArrayList<>();
     final List<String> warnings = new ArrayList<>();
+    final Set<Message> messages = new LinkedHashSet<>();
     final SortedSet<String> volumes = new TreeSet<>();
   }
 
@@ -134,9 +135,10 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   public static void checkPortableName(String name) throws InvalidArgument {
     if (!NAME.matcher(name).matches()) {
       throw new InvalidArgument(
-          ("invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
-                  + " '-', not starting with '-'")
-              .formatted(HumanFormat.sanitize(name)));
+          Message.of(
+              "invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
+                  + " '-', not starting with '-'",
+              HumanFormat.sanitize(name)));
     }
   }
 
@@ -146,8 +148,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   protected void checkTag(String tag) throws Refused {
     if (!TAG.matcher(tag).matches()) {
       throw new InvalidArgument(
-          "invalid tag '%s': use 1 to 255 letters, digits and +_.:/=@-"
-              .formatted(HumanFormat.sanitize(tag)));
+          Message.of(
+              "invalid tag '%s': use 1 to 255 letters, digits and +_.:/=@-",
+              HumanFormat.sanitize(tag)));
     }
   }
 
@@ -167,21 +170,31 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     return id;
   }
 
-  /// Adds a precondition. This and the next methods take [String#formatted] formats.
+  /// Adds a precondition. It takes a [String#formatted] format.
   public final B require(String format, Object... values) {
     content.preconditions.add(format.formatted(values));
     return self();
   }
 
+  /// Adds an expected effect. The parameters are those of [Message#of].
+  public final B expect(String template, Object... values) {
+    return expect(Message.of(template, values));
+  }
+
   /// Adds an expected effect.
-  public final B expect(String format, Object... values) {
-    content.expected.add(format.formatted(values));
+  public final B expect(Message effect) {
+    content.expected.add(textOf(effect));
     return self();
   }
 
+  /// Adds a note for the user. The parameters are those of [Message#of].
+  public final B note(String template, Object... values) {
+    return note(Message.of(template, values));
+  }
+
   /// Adds a note for the user.
-  public final B note(String format, Object... values) {
-    content.notes.add(format.formatted(values));
+  public final B note(Message note) {
+    content.notes.add(textOf(note));
     return self();
   }
 
@@ -191,16 +204,21 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     return self();
   }
 
-  /// Appends a step, with its description for users.
-  protected final B addStep(S step, Plan.Step description) {
+  /// Appends a step. The other parameters are those of [Plan.Step].
+  protected final B addStep(S step, Message title, List<String> arguments, List<String> undo) {
     content.steps.add(step);
-    content.descriptions.add(description);
+    content.descriptions.add(new Plan.Step(textOf(title), arguments, undo));
     return self();
   }
 
   /// Unlike a note, a warning is also shown after the change.
-  public final void warn(String warning) {
-    content.warnings.add(warning);
+  public final void warn(Message warning) {
+    content.warnings.add(textOf(warning));
+  }
+
+  private String textOf(Message message) {
+    content.messages.add(message);
+    return message.text();
   }
 
   /// The uuids of [#addVolume], sorted.
@@ -225,7 +243,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
             List.copyOf(content.descriptions),
             List.copyOf(content.expected),
             List.copyOf(content.notes),
-            List.copyOf(content.warnings));
+            List.copyOf(content.warnings),
+            List.copyOf(content.messages));
     return new ExecutablePlan<>(plan, content.volumes, content.steps);
   }
 
@@ -243,14 +262,14 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       IncompleteCopyValidator.check(displayName(volume.name()), volume.tags());
     }
     if (change instanceof Change.RollBack rollback) {
-      checkIntact("roll back to", rollback.snapshot());
+      checkIntact(Message.of("roll back to"), rollback.snapshot());
     } else if (change instanceof Change.CreateClone clone
         && !CloneBasedInspector.isInspectionClone(clone)) {
-      checkIntact("clone", clone.source());
+      checkIntact(Message.of("clone"), clone.source());
     }
   }
 
-  private void checkIntact(String action, String uuid) throws StorageException {
+  private void checkIntact(Message action, String uuid) throws StorageException {
     var volume = volume(uuid);
     DamageMark.checkIntact(action, "'%s'".formatted(displayName(volume.name())), volume.tags());
   }
@@ -286,7 +305,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   /// The title of the step that changes a volume's holders, and its result.
-  public record HolderUpdate(String title, VolumeHolders next) {}
+  public record HolderUpdate(Message title, VolumeHolders next) {}
 
   /// Applies the rules of [VolumeHolders], and notes the consequences. Empty if nothing changes.
   ///
@@ -298,26 +317,29 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var selected = before.select(it -> change.targets().contains(it.id()));
     var names = String.join(", ", selected.stream().map(VolumeHolder::name).toList());
     var requestId = VolumeHolder.sanitize(Objects.requireNonNullElse(change.requestId(), ""));
-    Function<RequestState, HolderUpdate> request =
-        step ->
+    BiFunction<Message, RequestState, HolderUpdate> request =
+        (title, step) ->
             new HolderUpdate(
-                "%s '%s' at %s"
-                    .formatted(change.action().name().toLowerCase(Locale.ROOT), name, names),
-                before.request(selected::contains, it -> it.ask(step, requestId)));
+                title, before.request(selected::contains, it -> it.ask(step, requestId)));
     var update =
         switch (change.action()) {
           case DETACH ->
               new HolderUpdate(
-                  "detach '%s' from %s".formatted(name, names), before.detach(selected::contains));
+                  Message.of("detach '%s' from %s", name, names),
+                  before.detach(selected::contains));
           case UNBLOCK ->
               new HolderUpdate(
-                  "let %s use '%s' again".formatted(names, name),
+                  Message.of("let %s use '%s' again", names, name),
                   before.release(
                       it -> selected.contains(it) && it.access() == VolumeHolder.Access.BLOCKED));
-          case FREEZE -> request.apply(RequestState.FREEZE);
-          case THAW -> request.apply(RequestState.THAW);
-          case RECONNECT -> request.apply(RequestState.RECONNECT);
-          case RESUME -> request.apply(RequestState.NONE);
+          case FREEZE ->
+              request.apply(Message.of("freeze '%s' at %s", name, names), RequestState.FREEZE);
+          case THAW -> request.apply(Message.of("thaw '%s' at %s", name, names), RequestState.THAW);
+          case RECONNECT ->
+              request.apply(
+                  Message.of("reconnect '%s' at %s", name, names), RequestState.RECONNECT);
+          case RESUME ->
+              request.apply(Message.of("resume '%s' at %s", name, names), RequestState.NONE);
           case PUBLISH -> publish(name, before, String.join("", change.targets()));
         };
     if (update.next.equals(before)) {
@@ -337,7 +359,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       throws StorageException {
     try {
       return new HolderUpdate(
-          "reserve '%s' for node %s".formatted(name, node),
+          Message.of("reserve '%s' for node %s", name, node),
           before.attach(name, new VolumeHolder.KubernetesNode(node, node)));
     } catch (StorageException e) {
       throw busy(e);
@@ -346,7 +368,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   private static StorageException busy(StorageException refusal) {
     return new StorageException.Busy(
-        refusal.problem().detail(), refusal.problem().remedies().toArray(Remedy[]::new));
+        refusal.reason(), refusal.problem().remedies().toArray(Remedy[]::new));
   }
 
   /// Checks that a deletion or a rollback may remove a volume.
@@ -363,7 +385,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   public static void checkSize(long bytes) throws InvalidArgument {
     if (bytes <= 0 || bytes % UnitFormat.SECTOR_BYTES != 0) {
       throw new InvalidArgument(
-          "invalid volume size of %d bytes; specify a positive multiple of 512".formatted(bytes));
+          Message.of("invalid volume size of %d bytes; specify a positive multiple of 512", bytes));
     }
   }
 
@@ -374,8 +396,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var volume = volume(uuid);
     if (volume.isSnapshot()) {
       throw new Refused(
-          "'%s' is a snapshot and cannot change; clone it and change the clone"
-              .formatted(volume.name()));
+          Message.of(
+              "'%s' is a snapshot and cannot change; clone it and change the clone",
+              volume.name()));
     }
     VolumeTags.checkNotInTrash(volume.tags());
   }
@@ -384,15 +407,16 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   ///
   /// @return the title of that step; empty if the volume already has that size
   /// @throws InvalidArgument if the size is smaller or not a multiple of 512
-  public final Optional<String> describeExtension(Change.ExtendVolume change, long currentBytes)
+  public final Optional<Message> describeExtension(Change.ExtendVolume change, long currentBytes)
       throws StorageException {
     var name = volume(change.volume()).name();
     var from = HumanFormat.bytes(currentBytes);
     var to = HumanFormat.bytes(change.sizeBytes());
     if (change.sizeBytes() < currentBytes) {
       throw new InvalidArgument(
-          "cannot shrink '%s' from %s to %s: data beyond the new size would be lost"
-              .formatted(name, from, to));
+          Message.of(
+              "cannot shrink '%s' from %s to %s: data beyond the new size would be lost",
+              name, from, to));
     }
     if (change.sizeBytes() == currentBytes) {
       note("'%s' already has that size", name);
@@ -401,14 +425,14 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     checkSize(change.sizeBytes());
     require("'%s' has a size of %d bytes", name, currentBytes)
         .expect("'%s' has a new size of %s (previously %s)", name, to, from);
-    return Optional.of("extend '%s' to %s".formatted(name, to));
+    return Optional.of(Message.of("extend '%s' to %s", name, to));
   }
 
   /// Describes a rollback in place, and returns the title of the step that the driver adds for it.
   ///
   /// @throws StorageException.NotFound if the volume or the snapshot does not exist
-  public final String describeRollback(Change.RollBack change, long volumeBytes, long snapshotBytes)
-      throws StorageException {
+  public final Message describeRollback(
+      Change.RollBack change, long volumeBytes, long snapshotBytes) throws StorageException {
     var name = volume(change.volume()).name();
     var snapshot = volume(change.snapshot()).name();
     if (change.safetySnapshot() == null) {
@@ -418,7 +442,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       note("the size of '%s' will change to %s", name, HumanFormat.bytes(snapshotBytes));
     }
     expect("'%s' has the content of snapshot '%s' after the rollback", name, snapshot);
-    return "roll '%s' back to '%s'".formatted(name, snapshot);
+    return Message.of("roll '%s' back to '%s'", name, snapshot);
   }
 
   /// Reserves a volume name for this plan.
@@ -468,9 +492,10 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var base = change.base() == null ? null : volume(change.base());
     if (base != null && !base.isSnapshot() && VolumeTags.copySourceIn(base.tags()).isEmpty()) {
       throw new Refused(
-          ("cannot use '%s' as a base for an incremental copy: it is not a complete copy of"
-                  + " a snapshot")
-              .formatted(displayName(base.name())));
+          Message.of(
+              "cannot use '%s' as a base for an incremental copy: it is not a complete copy of"
+                  + " a snapshot",
+              displayName(base.name())));
     }
     var tags = newTags(change.tags());
     tags.add(VolumeTags.origin(change.origin()));
@@ -518,7 +543,10 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var naming = claim(change.newName(), volume.owner(), volume.uuid(), volume.tags());
     update(
         new VolumeNameAndTagUpdate(
-            "rename '%s' to '%s'".formatted(from, to), volume, naming.storedName(), naming.tags()));
+            Message.of("rename '%s' to '%s'", from, to),
+            volume,
+            naming.storedName(),
+            naming.tags()));
     return expect("'%s' is renamed to '%s'", from, to)
         .note("existing connections are not affected; new connections must use the new name");
   }
@@ -534,8 +562,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     VolumeTags.checkNoSettings(changed);
     if (VolumeTags.isEncrypted(changed)) {
       throw new Refused(
-          "encryption of '%s' cannot be turned on or off; copy its files to a new volume"
-              .formatted(name));
+          Message.of(
+              "encryption of '%s' cannot be turned on or off; copy its files to a new volume",
+              name));
     }
     for (var tag : changed) {
       checkTag(tag);
@@ -549,13 +578,13 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
     var holder = VolumeTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
     if (holder == null) {
-      return retag("change the tags of '%s'".formatted(name), volume, tags)
+      return retag(Message.of("change the tags of '%s'", name), volume, tags)
           .expect("'%s' has %s", name, VolumeTags.describe(tags));
     }
     return change.remove().isEmpty()
-        ? retag("hold '%s' for %s".formatted(name, holder), volume, tags)
+        ? retag(Message.of("hold '%s' for %s", name, holder), volume, tags)
             .expect("'%s' is held by %s", name, holder)
-        : retag("release the hold on '%s' by %s".formatted(name, holder), volume, tags)
+        : retag(Message.of("release the hold on '%s' by %s", name, holder), volume, tags)
             .expect("'%s' is released by %s", name, holder);
   }
 
@@ -576,17 +605,15 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     }
     if (change.add().isEmpty()) {
       var grantee = change.remove().getFirst().grantee();
-      return retag("revoke the access of %s to '%s'".formatted(grantee, name), volume, tags)
+      return retag(Message.of("revoke the access of %s to '%s'", grantee, name), volume, tags)
           .expect("%s has no access to '%s'", grantee, name);
     }
     var grant = change.add().getFirst();
-    var access =
-        "%s to '%s'%s"
-            .formatted(
-                grant.readOnly() ? "read-only access" : "access",
-                name,
-                grant.expires() == null ? "" : " until " + grant.expires());
-    return retag("grant %s %s".formatted(grant.grantee(), access), volume, tags)
+    var access = Message.of(grant.readOnly() ? "read-only access to '%s'" : "access to '%s'", name);
+    if (grant.expires() != null) {
+      access = Message.of("%s until %s", access, grant.expires());
+    }
+    return retag(Message.of("grant %s %s", grant.grantee(), access), volume, tags)
         .expect("%s has %s", grant.grantee(), access);
   }
 
@@ -601,21 +628,25 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       var name = displayName(volume.name());
       if (volume.isSnapshot() && !inTags.withoutDefaults().isEmpty()) {
         throw new StorageException.Unsupported(
-            "cannot set %s for '%s', which is a snapshot; clone it, and set that for the clone"
-                .formatted(inTags, name));
+            Message.of(
+                "cannot set %s for '%s', which is a snapshot; clone it, and set that for the clone",
+                inTags, name));
       }
       var tags = PropertyTags.encode(volume.tags(), inTags);
       if (!tags.equals(volume.tags())) {
-        retag("set %s for '%s'".formatted(inTags, name), volume, tags)
+        retag(Message.of("set %s for '%s'", inTags, name), volume, tags)
             .expect("'%s' has %s", name, inTags);
       }
     }
     return content.steps.isEmpty()
-        ? note("the %s already has these properties", change.isOfPool() ? "pool" : "volume")
+        ? note(
+            change.isOfPool()
+                ? "the pool already has these properties"
+                : "the volume already has these properties")
         : self();
   }
 
-  final B retag(String title, VolumeRef volume, SortedSet<String> tags) throws StorageException {
+  final B retag(Message title, VolumeRef volume, SortedSet<String> tags) throws StorageException {
     update(new VolumeNameAndTagUpdate(title, volume, volume.storedName(), tags));
     return self();
   }
@@ -631,9 +662,10 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       throws StorageException {
     checkName(name, renamed);
     var advice =
-        VolumeTags.isInTrash(tags)
-            ? "rename the existing one first, then restore"
-            : "choose another name";
+        Message.of(
+            VolumeTags.isInTrash(tags)
+                ? "rename the existing one first, then restore"
+                : "choose another name");
     var other = findConflict(name, owner, renamed);
     var storedName = name;
     if (owner != null) {
@@ -641,7 +673,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       if (other.filter(one -> owner.equals(one.owner())).isPresent()
           || findConflict(alias, owner, renamed).isPresent()) {
         throw new AlreadyExists(
-            "snapshot '%s' already exists on this volume; %s".formatted(name, advice));
+            Message.of("snapshot '%s' already exists on this volume; %s", name, advice));
       }
       if (other.isPresent()) {
         storedName = alias;
@@ -652,9 +684,12 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       }
     } else if (other.isPresent()) {
       throw new AlreadyExists(
-          "%s '%s' already exists; %s"
-              .formatted(
-                  other.get().isSnapshot() ? "snapshot" : "volume", displayName(name), advice));
+          Message.of(
+              other.get().isSnapshot()
+                  ? "snapshot '%s' already exists; %s"
+                  : "volume '%s' already exists; %s",
+              displayName(name),
+              advice));
     }
     claimed.put(storedName, new VolumeRef("", storedName, owner != null, owner, Set.of()));
     return new NameAndTags(storedName, SnapshotAliasMapper.tagged(tags, storedName, name));

@@ -36,10 +36,13 @@ public record PlanJournalEntry<S>(
     states = List.copyOf(states);
   }
 
-  /// Creates the entry of a plan that is about to start.
+  /// Creates the entry of a plan that is about to start. It omits the plan's messages, which
+  /// release 0.3.0 on another machine could not read.
   public static <S> PlanJournalEntry<S> begin(ExecutablePlan<S> draft, Instant now) {
     var states = Collections.nCopies(draft.steps().size(), StepState.WAITING);
-    return new PlanJournalEntry<>(draft, now, states, "");
+    var stored =
+        new ExecutablePlan<>(draft.plan().withMessages(null), draft.volumes(), draft.steps());
+    return new PlanJournalEntry<>(stored, now, states, "");
   }
 
   byte[] encode() {

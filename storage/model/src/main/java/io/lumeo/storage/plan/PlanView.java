@@ -1,5 +1,6 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
@@ -37,7 +38,12 @@ public record PlanView(
   ///
   /// @param inventory the target system's inventory
   public static PlanView of(Plan plan, Inventory inventory) {
-    return of(plan, true, null, 0, DataLossWarning.of(plan.change(), inventory).orElse(null));
+    return of(
+        plan,
+        true,
+        null,
+        0,
+        DataLossWarning.of(plan.change(), inventory).map(Message::text).orElse(null));
   }
 
   /// The view of a dry run without a data loss warning, if no inventory is available.

@@ -2,6 +2,7 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -23,7 +24,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
     var volume = requireRemovable(change.volume());
     var name = nameOf(volume);
     if (change.timeToLive().isNegative()) {
-      throw new Refused("the trash retention must not be negative");
+      throw new Refused(Message.of("the trash retention must not be negative"));
     }
     var until = plan.id().timestamp().plus(change.timeToLive());
     var tags = new TreeSet<>(volume.tags());
@@ -34,7 +35,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
       naming.tags().add(VolumeTags.trash(volume.name()));
       plan.update(
           new VolumeNameAndTagUpdate(
-              "move '%s' to the trash".formatted(name),
+              Message.of("move '%s' to the trash", name),
               volume,
               naming.storedName(),
               naming.tags()));
@@ -44,7 +45,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
     if (VolumeTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
       return plan.note("'%s' is already in the trash", name);
     }
-    return plan.retag("change the tags of '%s'".formatted(name), volume, tags)
+    return plan.retag(Message.of("change the tags of '%s'", name), volume, tags)
         .expect("'%s' now stays in the trash only until %s", name, until);
   }
 
@@ -65,13 +66,13 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
     var volume = plan.volume(change.volume());
     var former =
         VolumeTags.trashedNameIn(volume.tags())
-            .orElseThrow(() -> new Refused("'%s' is not in the trash".formatted(nameOf(volume))));
+            .orElseThrow(() -> new Refused(Message.of("'%s' is not in the trash", nameOf(volume))));
     var naming = plan.claim(former, volume.owner(), volume.uuid(), volume.tags());
     naming.tags().removeIf(VolumeTags::isTrashTag);
     var name = plan.displayName(former);
     plan.update(
         new VolumeNameAndTagUpdate(
-            "restore '%s' from the trash".formatted(name),
+            Message.of("restore '%s' from the trash", name),
             volume,
             naming.storedName(),
             naming.tags()));
@@ -112,8 +113,8 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
     if (VolumeTags.isRenamedInTrash(volume.name(), volume.tags())
         && !plan.isInNativeTrash(volume.uuid())) {
       throw new Refused(
-          "'%s' was renamed while in the trash, so it may still be needed"
-              .formatted(nameOf(volume)),
+          Message.of(
+              "'%s' was renamed while in the trash, so it may still be needed", nameOf(volume)),
           RemedyAction.RESTORE_FROM_TRASH
               .of(nameOf(volume))
               .withInstruction("restore it: {command}"));
@@ -123,18 +124,19 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   private void checkExpired(VolumeRef volume) throws Refused {
     var name = nameOf(volume);
     if (!VolumeTags.isInTrash(volume.tags())) {
-      throw new Refused("'%s' is not in the trash; move it there first".formatted(name));
+      throw new Refused(Message.of("'%s' is not in the trash; move it there first", name));
     }
     var until =
         VolumeTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->
                 new Refused(
-                    ("the trash expiry of '%s' is unknown; restore it, then move it to the"
-                            + " trash again")
-                        .formatted(name)));
+                    Message.of(
+                        "the trash expiry of '%s' is unknown; restore it, then move it to the"
+                            + " trash again",
+                        name)));
     if (plan.id().timestamp().isBefore(until)) {
       throw new Refused(
-          "'%s' stays in the trash until %s".formatted(name, until),
+          Message.of("'%s' stays in the trash until %s", name, until),
           RemedyAction.PURGE_FROM_TRASH
               .of(name)
               .withInstruction("if its space is needed now: {command}"));

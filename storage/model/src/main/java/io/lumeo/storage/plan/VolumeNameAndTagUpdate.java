@@ -1,5 +1,6 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.SortedSet;
@@ -11,7 +12,7 @@ import java.util.TreeSet;
 /// @param volume the volume's current state
 /// @param tags the complete set of new tags
 public record VolumeNameAndTagUpdate(
-    String title, VolumeRef volume, String storedName, SortedSet<String> tags) {
+    Message title, VolumeRef volume, String storedName, SortedSet<String> tags) {
   public String uuid() {
     return volume.uuid();
   }

@@ -2,6 +2,7 @@ package io.lumeo.storage.property;
 
 import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Message;
 import java.util.Set;
 
 /// The declaration of a property, and the typed key of its value. [PropertyTable] has all of them.
@@ -91,18 +92,19 @@ public record Property<T>(
     } catch (IllegalArgumentException e) {
       var text = given.toString();
       throw new InvalidArgument(
-          "invalid %s: %s"
-              .formatted(
-                  name,
-                  HumanFormat.escape(
-                      String.valueOf(e.getMessage()).replace(text, HumanFormat.sanitize(text)))));
+          Message.of(
+              "invalid %s: %s",
+              name,
+              HumanFormat.escape(
+                  String.valueOf(e.getMessage()).replace(text, HumanFormat.sanitize(text)))));
     }
   }
 
   void check(T value) throws InvalidArgument {
     if (!type.isInRange(value)) {
       throw new InvalidArgument(
-          "%s=%s is out of range; expected %s".formatted(name, type.format(value), type.syntax()));
+          Message.of(
+              "%s=%s is out of range; expected %s", name, type.format(value), type.syntax()));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.storage.property;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -28,23 +29,25 @@ public final class PropertyValidator {
       }
       if (property.isFixed() && !creates) {
         throw new StorageException.Unsupported(
-            "%s is fixed at creation; create a new volume with it, and copy the data"
-                .formatted(property));
+            Message.of(
+                "%s is fixed at creation; create a new volume with it, and copy the data",
+                property));
       }
     }
   }
 
   /// The error for a property that a system does not have.
   public static StorageException.Unsupported unsupported(Property<?> property) {
+    var systems =
+        property.systems().stream()
+            .sorted()
+            .map(Property.SystemKind::label)
+            .collect(Collectors.joining(" and "));
+    var reason = Message.of("%s is not supported on this system, only on %s", property, systems);
     return new StorageException.Unsupported(
-        "%s is not supported on this system, only on %s%s"
-            .formatted(
-                property,
-                property.systems().stream()
-                    .sorted()
-                    .map(Property.SystemKind::label)
-                    .collect(Collectors.joining(" and ")),
-                property.alternative().isEmpty() ? "" : "; " + property.alternative()));
+        property.alternative().isEmpty()
+            ? reason
+            : Message.of("%s; %s", reason, property.alternative()));
   }
 
   /// Every system can create a volume without a limit.

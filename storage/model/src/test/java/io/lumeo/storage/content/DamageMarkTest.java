@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.FileDevice;
+import io.lumeo.problem.Message;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ class DamageMarkTest {
     var tags = List.of(BLOCK.tag(), SECTOR.tag(), SECTOR.healedTag(), "lumeo.damaged=0+0:a:b");
 
     assertThat(DamageMark.healedIn(tags)).containsExactly(SECTOR);
-    assertThatThrownBy(() -> DamageMark.checkIntact("clone", "v", tags))
+    assertThatThrownBy(() -> DamageMark.checkIntact(Message.of("clone"), "v", tags))
         .hasMessageStartingWith(
             "cannot clone v: its data is damaged at bytes 512-1023, 65536-131071");
   }

@@ -32,7 +32,7 @@ class VolumeTagsTest {
             VolumeTags.forDisplay(
                 tags("web", VolumeTags.hold("anna"), copy, VolumeTags.origin("u-2"))))
         .containsExactly("web", "held by anna");
-    assertThat(VolumeTags.describe(tags("web", copy))).isEqualTo("the tags web");
+    assertThat(VolumeTags.describe(tags("web", copy))).hasToString("the tags web");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,8 +39,8 @@ class DataLossWarningTest {
             "the metadata of p will be rebuilt from its readable parts",
             new Change.RestoreGroupMetadata("g", "b"),
             "the metadata of g will be replaced by backup b");
-    losses.forEach(
-        (change, candidates) -> assertThat(DataLossWarning.of(change, GONE)).contains(candidates));
+    losses.forEach((change, candidates) ->
+        assertThat(DataLossWarning.of(change, GONE).map(Message::text)).contains(candidates));
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.lumeo.block.StorageException.AlreadyExists;
 import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.holder.VolumeHolders;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeRef;
@@ -161,7 +162,8 @@ class PlanBuilderTest {
   @Test
   void anExtensionNeverShrinks() throws StorageException {
     var change = new Change.ExtendVolume("a", 1024, Change.FileSystemResize.LEAVE);
-    assertThat(new Builder().describeExtension(change, 512)).contains("extend 'a' to 1 KiB");
+    assertThat(new Builder().describeExtension(change, 512).map(Message::text))
+        .contains("extend 'a' to 1 KiB");
     assertThat(new Builder().describeExtension(change, 1024)).isEmpty();
     assertThatThrownBy(() -> new Builder().describeExtension(change, 2048))
         .isInstanceOf(InvalidArgument.class);
@@ -172,7 +174,7 @@ class PlanBuilderTest {
     var change = new Change.RollBack("a", snapshot("a", "s").uuid(), true, null);
     var builder = new Builder();
     builder.checkWritable(change.subject());
-    assertThat(builder.describeRollback(change, 512, 512)).isEqualTo("roll 'a' back to 's'");
+    assertThat(builder.describeRollback(change, 512, 512)).hasToString("roll 'a' back to 's'");
     assertThat(builder.build("test", change, "p", 1).plan().notes())
         .singleElement()
         .asString()
@@ -250,7 +252,7 @@ class PlanBuilderTest {
           old.uuid(),
           new VolumeRef(
               old.uuid(), update.storedName(), old.isSnapshot(), old.origin(), update.tags()));
-      addStep(update, new Plan.Step(update.title(), List.of(), List.of()));
+      addStep(update, update.title(), List.of(), List.of());
     }
 
     @Override
