@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ProblemView } from '../../main/web/api/model.ts';
 import { lineOf, titleOf } from '../../main/web/problem-text.ts';
-import { problemsZh } from '../../main/web/messages/problems-zh.ts';
+import { problemsZh, refusalsZh } from '../../main/web/messages/problems-zh.ts';
 
 const CATALOG = '../../base/problem/src/main/resources/io/lumeo/problem/messages.properties';
 
@@ -15,6 +15,10 @@ test('every code is translated with the same arguments', () => {
     expect(problemsZh[key], key).toMatch(/\p{Script=Han}/u);
     expect(argumentsIn(problemsZh[key] ?? ''), key).toEqual(argumentsIn(template));
   }
+});
+
+test('only existing codes are explained', () => {
+  expect([...refusalsZh.keys()].filter((code) => !(`${code}.title` in problemsZh))).toEqual([]);
 });
 
 test('a problem is translated by its code, and an unknown code stays English', () => {

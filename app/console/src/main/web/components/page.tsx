@@ -6,6 +6,7 @@ import { Link } from '../router.tsx';
 import { translated } from '../problem-text.ts';
 import { localized } from '../message-text.ts';
 import { useMessages } from '../messages/index.ts';
+import { refusalsZh } from '../messages/problems-zh.ts';
 
 interface PageProps {
   title: string;
@@ -116,6 +117,7 @@ export function Failure({ problem, retry, isOld = false }: FailureProps) {
   const { t, language } = useMessages();
   const parts = problem instanceof Problem ? problem.messages.map((message) => localized(message, language).text) : [];
   const detail = parts.join(t.marks.semicolon) || problem.message;
+  const summary = problem instanceof Problem && parts.length === 0 && language === 'zh-CN' && refusalsZh.get(problem.code);
   const [title, meaning] =
     problem instanceof Unreachable
       ? [t.failure.unreachable, t.failure.unreachableAbout]
@@ -123,7 +125,8 @@ export function Failure({ problem, retry, isOld = false }: FailureProps) {
   return (
     <div className="failure" role="alert">
       <strong>{title}</strong>
-      <p>{meaning}</p>
+      {summary && <p>{summary}</p>}
+      <p lang={summary ? 'en' : undefined}>{meaning}</p>
       {isOld && <p>{t.failure.old}</p>}
       {retry && (
         <button type="button" onClick={() => void retry()}>

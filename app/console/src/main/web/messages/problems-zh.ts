@@ -398,6 +398,17 @@ export const problemsZh: Record<string, string> = {
   'event.title': '无需处理的通知',
 };
 
+/** What a refusal means, by its code. It is shown if the reason has no template, as from a cluster's masters. */
+export const refusalsZh = new Map([
+  ['out-of-space', '没有足够的空间来完成此操作。请扩容，或删除不再需要的卷和快照并清空回收站。'],
+  ['busy', '该对象正被客户端或其他操作使用。请先卸载它或断开连接，或者稍后重试。'],
+  ['read-only', '该存储池或卷目前不接受更改。请在告警页面查看原因。'],
+  ['moved', '在此期间有其他更改，因此没有执行此操作。请核对后重试。'],
+  ['already-exists', '这个名称已被使用，同名的对象也可能在回收站中。请换一个名称。'],
+  ['invalid-argument', '名称、大小或其他输入不适用于该对象。请修改后重试。'],
+  ['refused', '此操作可能丢失数据或必定失败，因此没有执行。'],
+]);
+
 /** The values of the arguments `term`, `group` and `resource`. */
 export const termsZh = new Map([
   ['pool', '存储池'],

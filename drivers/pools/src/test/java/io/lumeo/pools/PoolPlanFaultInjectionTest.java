@@ -239,7 +239,7 @@ class PoolPlanFaultInjectionTest {
                   return;
                 }
                 assertThat(left).hasSize(1);
-                assertThat(left.getFirst().plan()).isEqualTo(plan);
+                assertThat(left.getFirst().plan()).isEqualTo(plan.withMessages(null));
                 var outcome = restarted.resume(left.getFirst(), ProgressMonitor.none());
                 assertThat(outcome.plan()).isEqualTo(plan.id());
                 assertThat(captureState(pool, plan))

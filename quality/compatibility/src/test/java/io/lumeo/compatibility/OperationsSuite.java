@@ -515,7 +515,7 @@ public abstract class OperationsSuite {
     assertThatThrownBy(() -> dying.apply(plan, ProgressMonitor.none())).isInstanceOf(Died.class);
     var unfinished = place.system().recovery().unfinishedPlans();
     assertThat(unfinished).hasSize(1);
-    assertThat(unfinished.getFirst().plan()).isEqualTo(plan);
+    assertThat(unfinished.getFirst().plan()).isEqualTo(plan.withMessages(null));
     seen = null;
     var outcome = place.system().recovery().resume(unfinished.getFirst(), ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,6 +67,21 @@ class PlanJournalTest {
     assertThatThrownBy(journal::unfinished)
         .isInstanceOf(StorageException.CommandFailed.class)
         .hasMessageContainingAll(file.toString(), message, "move the file away");
+  }
+
+  @Test
+  void messagesStayOutOfTheJournalSoThatItKeepsItsFormat() throws IOException {
+    var draft = entry(0).draft();
+    var plan = draft.plan().withNote(Message.of("this cannot be undone"));
+    journal(directory)
+        .write(
+            PlanJournalEntry.begin(
+                new ExecutablePlan<>(plan, draft.volumes(), draft.steps()), Instant.EPOCH));
+
+    assertThat(directory.resolve(id(0) + ".json")).content().doesNotContain("messages");
+    var read = journal(directory).unfinished().getFirst().plan();
+    assertThat(read.notes()).containsExactly("this cannot be undone");
+    assertThat(read.message("this cannot be undone").template()).isNull();
   }
 
   @Test
