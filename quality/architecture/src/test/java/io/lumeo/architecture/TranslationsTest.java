@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,9 @@ import org.junit.jupiter.api.Test;
 class TranslationsTest {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```.*?^```$");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ ");
+
+  private static final Pattern LINK = Pattern.compile("]\\(([^)#:]+\\.md)");
+  private static final Pattern RATIO = Pattern.compile("\\d+\\.\\d\\d");
 
   /// Code, link targets, markup and numbers, whose punctuation is not that of the language.
   private static final Pattern NOT_PROSE =
@@ -42,12 +46,45 @@ class TranslationsTest {
 
   @Test
   void chineseTextHasFullWidthPunctuation() throws IOException {
-    var pages = new ArrayList<>(pages().keySet());
-    pages.add(ProductionCode.ROOT.resolve("docs/zh-CN/README.md"));
-    for (var page : pages) {
+    for (var page : chinesePages()) {
       var prose = NOT_PROSE.matcher(withoutBlocks(page)).replaceAll("_");
       assertThat(prose.lines().filter(HALF_WIDTH.asPredicate())).as("%s", page).isEmpty();
     }
+  }
+
+  @Test
+  void chinesePagesLinkToTranslationsWhereTheyExist() throws IOException {
+    var pages = pages();
+    for (var page : chinesePages()) {
+      var originals =
+          LINK.matcher(Files.readString(page))
+              .results()
+              .map(link -> page.resolveSibling(link.group(1)).normalize())
+              .filter(target -> pages.containsValue(target) && !target.equals(pages.get(page)));
+      assertThat(originals).as("%s", page).isEmpty();
+    }
+  }
+
+  /// `TuningIT` rewrites only the English tables.
+  @Test
+  void theTuningGuideHasTheMeasuredRatios() throws IOException {
+    assertThat(ratios("docs/zh-CN/how-to/tuning.md"))
+        .isNotEmpty()
+        .isEqualTo(ratios("docs/how-to/tuning.md"));
+  }
+
+  private static List<String> ratios(String page) throws IOException {
+    return RATIO
+        .matcher(Files.readString(ProductionCode.ROOT.resolve(page)))
+        .results()
+        .map(MatchResult::group)
+        .toList();
+  }
+
+  private static List<Path> chinesePages() throws IOException {
+    var pages = new ArrayList<>(pages().keySet());
+    pages.add(ProductionCode.ROOT.resolve("docs/zh-CN/README.md"));
+    return pages;
   }
 
   /// Maps each translation to its original. The manual's index page is maintained separately.
