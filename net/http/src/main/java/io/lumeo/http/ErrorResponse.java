@@ -6,6 +6,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param reason the detail without the text of the remedies
 /// @param messages the reason and then each remedy, for translation; null if the reason has no
 ///   template
+@RecordBuilder
 public record ErrorResponse(
     String type,
     String title,
@@ -29,7 +31,8 @@ public record ErrorResponse(
     ProblemCode code,
     String reason,
     List<Remedy> remedies,
-    @OmitIfNull @Nullable List<Message> messages) {
+    @OmitIfNull @Nullable List<Message> messages)
+    implements ErrorResponseRecordBuilder.With {
   public static final String MEDIA_TYPE = "application/problem+json";
   private static final String TYPE_PREFIX = "urn:lumeo:problem:";
 
@@ -88,10 +91,5 @@ public record ErrorResponse(
       case OUT_OF_SPACE -> 507;
       default -> 500;
     };
-  }
-
-  /// Returns a copy with a more specific status than that of its code.
-  public ErrorResponse withStatus(int other) {
-    return new ErrorResponse(type, title, other, detail, code, reason, remedies, messages);
   }
 }
