@@ -259,6 +259,14 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <!-- The simulated Ceph cluster. -->
+          <groupId>io.lumeo</groupId>
+          <artifactId>ceph</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <!-- The simulated host needs it. -->
           <groupId>tools.jackson.core</groupId>
           <artifactId>jackson-databind</artifactId>

@@ -9,7 +9,7 @@ tests:
       - {series: 'lumeo_host_up{host="db1"}', values: '1x20'}
       - {series: 'lumeo_snapshot_cow_used_ratio{host="db1",vg="vg0",lv="s"}', values: '0.69x20'}
       - {series: 'lumeo_snapshot_invalid{host="db1",vg="vg0",lv="s"}', values: '0x20'}
-      - {series: 'lumeo_thin_pool_data_used_bytes{host="db1",vg="vg0",pool="p"}', values: '79x20'}
+      - {series: 'lumeo_thin_pool_data_allocated_bytes{host="db1",vg="vg0",pool="p"}', values: '79x20'}
       - {series: 'lumeo_thin_pool_data_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
       - {series: 'lumeo_vg_free_bytes{host="db1",vg="vg0"}', values: '10x20'}
       - {series: 'lumeo_vg_extension_step_bytes{host="db1",vg="vg0"}', values: '10x20'}
@@ -27,7 +27,7 @@ tests:
     input_series:
       - {series: 'lumeo_host_up{host="db1"}', values: '1x20'}
       - {series: 'lumeo_snapshot_cow_used_ratio{host="db1",vg="vg0",lv="s"}', values: '0.7x5 0.8x5 0.9x5'}
-      - {series: 'lumeo_thin_pool_data_used_bytes{host="db1",vg="vg0",pool="p"}', values: '85x20'}
+      - {series: 'lumeo_thin_pool_data_allocated_bytes{host="db1",vg="vg0",pool="p"}', values: '85x20'}
       - {series: 'lumeo_thin_pool_data_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
       - {series: 'lumeo_thin_pool_metadata_used_bytes{host="db1",vg="vg0",pool="p"}', values: '86x20'}
       - {series: 'lumeo_thin_pool_metadata_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}

@@ -203,7 +203,7 @@ groups:
           description: "When the metadata is full, the pool becomes read-only and needs a repair, even if data space is free."
           next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only\nDelete unneeded snapshots: each uses more metadata as it diverges from its origin."
       - alert: PoolDataFull
-        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.8"
+        expr: "lumeo_thin_pool_data_allocated_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.8"
         labels:
           severity: warning
           threshold: "0.8"
@@ -212,7 +212,7 @@ groups:
           description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDataFull
-        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.85"
+        expr: "lumeo_thin_pool_data_allocated_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.85"
         labels:
           severity: warning
           threshold: "0.85"
@@ -221,7 +221,7 @@ groups:
           description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDataFull
-        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.9"
+        expr: "lumeo_thin_pool_data_allocated_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.9"
         labels:
           severity: critical
           threshold: "0.9"

@@ -106,8 +106,8 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
 
 test('ten thousand volumes are a table that stays quick', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
-  const { poolUuid } = await api<Volume>('GET', `${LOCAL}/volumes/db`);
-  const shown = { pool: 'pool', poolUuid, status: 'ok', sizeBytes: 2 ** 30, storeSizeBytes: null, fileSystemUsedBytes: null } as const;
+  const { poolUuid, space } = await api<Volume>('GET', `${LOCAL}/volumes/db`);
+  const shown = { pool: 'pool', poolUuid, status: 'ok', sizeBytes: 2 ** 30, space, storeSizeBytes: null, fileSystemUsedBytes: null } as const;
   const volumes = Array.from({ length: 10_000 }, (_, number): Partial<Volume> => ({
     ...shown,
     name: `machine-${String(number).padStart(5, '0')}`,

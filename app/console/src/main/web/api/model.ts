@@ -21,6 +21,7 @@ export type MigrationResult = Schemas['MigrationResult'];
 export type Thresholds = Schemas['UsageThresholds'];
 export type System = Schemas['StorageSystemView'];
 export type Pool = Schemas['StoragePoolView'];
+export type PoolSpace = Schemas['PoolSpace'];
 export type Property = Schemas['PropertyView'];
 export type PropertyDefinition = Schemas['PropertyDefinition'];
 export type Volume = Schemas['VolumeView'];

@@ -43,7 +43,7 @@ export function ExclusiveSpaceStatus({ volumes, children }: { volumes: (Counting
   );
 }
 
-export function wouldFree({ exclusiveBytes }: Pick<Volume, 'exclusiveBytes'>, t: Messages): string {
+export function wouldFree({ space: { exclusiveBytes } }: Pick<Volume, 'space'>, t: Messages): string {
   return exclusiveBytes === null ? '' : t.volumes.wouldFree(bytes(exclusiveBytes));
 }
 

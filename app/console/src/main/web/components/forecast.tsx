@@ -86,11 +86,11 @@ interface FutureChartProps {
 
 function FutureChart({ label, series, size, height }: FutureChartProps) {
   const { t } = useMessages();
-  const lines = useMemo(() => [{ label: t.used, points: series.points }], [t, series]);
+  const lines = useMemo(() => [{ label: t.allocated, points: series.points }], [t, series]);
   const limit = useMemo(() => {
     const highest = Math.max(...series.points.map(([, value]) => value), ...series.forecast.map((each) => each[3]));
     // With the limit shown, low usage would be a flat line at the bottom.
-    return highest > size / 3 ? { label: t.size, value: size } : undefined;
+    return highest > size / 3 ? { label: t.capacity, value: size } : undefined;
   }, [t, series, size]);
   return <Chart label={label} lines={lines} forecast={series.forecast} limit={limit} height={height} />;
 }

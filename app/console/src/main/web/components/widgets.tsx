@@ -74,6 +74,7 @@ export function Bar({
   whole,
   label,
   thresholds,
+  fullRatio,
   isSmall = false,
 }: {
   shares: Share[];
@@ -81,11 +82,13 @@ export function Bar({
   label: string;
   /** The thresholds at which the first segment changes color. */
   thresholds?: Thresholds | null | undefined;
+  /** The value that the thresholds apply to; by default, the first segment. */
+  fullRatio?: number;
   isSmall?: boolean;
 }) {
   const { t } = useMessages();
   const text = shares.map((share) => `${share.label} ${bytes(share.value)}`).join(t.marks.comma);
-  const level = levelOf((shares[0]?.value ?? 0) / whole, thresholds);
+  const level = levelOf(fullRatio ?? (shares[0]?.value ?? 0) / whole, thresholds);
   return (
     <div className={['bar', isSmall && 'small', level].filter(Boolean).join(' ')}>
       <div className="track" role="img" aria-label={`${label}${t.marks.colon}${text} / ${bytes(whole)}`}>

@@ -12,7 +12,8 @@ import { Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { Busiest } from '../components/busiest.tsx';
 import { IoHistory } from '../components/io-history.tsx';
 import { Empty, Line, Loaded, Page, Section } from '../components/page.tsx';
-import { Bar, Fact, Facts, State } from '../components/widgets.tsx';
+import { SpaceSummary } from '../components/space.tsx';
+import { Fact, Facts, State } from '../components/widgets.tsx';
 import { changed } from '../components/task.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
@@ -98,7 +99,7 @@ function Problems({ cluster: { problems, notes, health, healthReason, stale }, a
   const { t, language } = useMessages();
   const [first, ...others] = problems.length > 0 || health === 'ok' ? problems.map((each) => lineOf(each, language)) : [healthReason];
   return (
-    <Section title={t.overview.needs}>
+    <Section title={first === undefined && statusOf(alerts) === 'ok' ? t.overview.health : t.overview.needs}>
       {alerts.length > 0 && <Alerts alerts={alerts} />}
       {first !== undefined && (
         <div className="failure" role="status">
@@ -122,26 +123,13 @@ function Problems({ cluster: { problems, notes, health, healthReason, stale }, a
   );
 }
 
-function Space({ cluster: { space, usable }, thresholds }: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
+function Space({ cluster: { poolSpace, space, usable }, thresholds }: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
   const { t } = useMessages();
-  const taken = Math.min(space.validBytes, space.allocatedBytes + space.promisedBytes);
-  const free = usable.freeBytes;
   return (
-    <Section title={t.overview.capacity}>
-      <p className="figure">
-        {bytes(free)} <span>{t.overview.freeOf(bytes(usable.sizeBytes))}</span>
-      </p>
-      <Bar
-        label={t.overview.capacity}
-        whole={usable.sizeBytes}
-        thresholds={thresholds}
-        shares={[
-          { kind: 'used', label: t.cluster.allocated, value: usable.sizeBytes - free },
-          { kind: 'free', label: t.free, value: free },
-        ]}
-      />
-      <p className="hint">{t.cluster.usableAbout(usable.replicas)}</p>
-      <p className="hint">{t.cluster.spaceAbout(bytes(taken), bytes(space.validBytes), bytes(space.usedBytes), bytes(space.reserveBytes))}</p>
+    <Section title={t.capacity}>
+      <SpaceSummary space={poolSpace} thresholds={thresholds} />
+      <p className="hint">{t.space.replicas(usable.replicas)}</p>
+      <p className="hint">{t.cluster.spaceAbout(bytes(space.allocatedBytes), bytes(space.validBytes), bytes(space.usedBytes), bytes(space.reserveBytes))}</p>
       {space.failedBytes > 0 && <p className="error">{t.cluster.failedSpace(bytes(space.failedBytes))}</p>}
     </Section>
   );

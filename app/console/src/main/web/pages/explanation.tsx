@@ -5,7 +5,7 @@ import type { Volume } from '../api/model.ts';
 import { difference, outcomeOf } from '../cluster.ts';
 import { bytes, count } from '../format.ts';
 import { Line, Loaded, Section } from '../components/page.tsx';
-import { Bar, State } from '../components/widgets.tsx';
+import { State } from '../components/widgets.tsx';
 import type { Located } from '../storage.ts';
 import { pathOf } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
@@ -35,14 +35,6 @@ export function SpaceExplanation({ volume }: Of) {
             <p className="figure">
               {bytes(uniqueBytes + sharedBytes)} <span>{t.costs.about(bytes(mappedBytes))}</span>
             </p>
-            <Bar
-              label={t.costs.title}
-              whole={uniqueBytes + sharedBytes}
-              shares={[
-                { kind: 'exclusive', label: t.exclusive, value: uniqueBytes },
-                { kind: 'shared', label: t.shared, value: sharedBytes },
-              ]}
-            />
             <ul className="lines">
               {parts.map(({ thin, shared, extents, replicas, heldBytes, costBytes }) => (
                 <Line

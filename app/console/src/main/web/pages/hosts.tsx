@@ -30,7 +30,7 @@ export function Systems() {
     { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
     { key: 'where', title: t.hosts.where, show: (each) => each.location, isExtra: true },
     { key: 'free', title: t.free, show: known((each) => bytes(each.freeBytes)), by: (each) => each.freeBytes, isNumber: true },
-    { key: 'size', title: t.size, show: known((each) => bytes(each.sizeBytes)), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
+    { key: 'capacity', title: t.capacity, show: known((each) => bytes(each.sizeBytes)), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
     { key: 'volumes', title: t.pages.volumes, show: known((each) => each.volumes), by: (each) => each.volumes, isNumber: true, isExtra: true },
     { key: 'snapshots', title: t.pages.snapshots, show: known((each) => each.snapshots), by: (each) => each.snapshots, isNumber: true, isExtra: true },
   ];

@@ -2,11 +2,12 @@ import { useState } from 'react';
 import { useResource } from '../api/live.ts';
 import type { Forecast, Overview, System, User } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
-import { bytes, count, day } from '../format.ts';
+import { count, day } from '../format.ts';
 import { Opener } from '../components/dialog.tsx';
 import { ForecastChart } from '../components/forecast.tsx';
 import { Empty, Line, Loaded, Page, Section } from '../components/page.tsx';
-import { Bar, Command, State, TONES } from '../components/widgets.tsx';
+import { SpaceSummary } from '../components/space.tsx';
+import { Command, State, TONES } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { find, pageOf, useStorage } from '../storage.ts';
@@ -23,22 +24,23 @@ import { NewSnapshot, NewVolume } from './volumes.tsx';
 export function OverviewPage() {
   const { t } = useMessages();
   const overview = usePolled<Overview>('/overview');
+  const thresholds = useStorage('pools').data?.find((pool) => pool.thresholds)?.thresholds;
   return (
     <Page title={t.pages.overview}>
       <Loaded of={overview}>
         {(all) => (
           <>
-            <Section title={t.overview.needs}>
+            <Section title={all.problems.length > 0 ? t.overview.needs : t.overview.health}>
               <ProblemSummary overview={all} />
             </Section>
             <FirstSteps />
             <BackupOverview />
             <div className="two">
-              <Section title={t.overview.capacity}>
-                <Capacity capacity={all.capacity} />
+              <Section title={t.capacity}>
+                <SpaceSummary space={all.space} thresholds={thresholds} />
               </Section>
               <Section title={t.overview.earliest}>
-                {all.earliestFull ? <Earliest forecast={all.earliestFull} /> : <Empty title={t.overview.never} about={t.overview.neverAbout} />}
+                {all.earliestFull ? <Earliest forecast={all.earliestFull} /> : <Empty title={t.overview.noDate} about={t.overview.noDateAbout} />}
               </Section>
             </div>
           </>
@@ -124,29 +126,6 @@ function FirstSteps() {
         ))}
       </ol>
     </Section>
-  );
-}
-
-function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
-  const { t } = useMessages();
-  const thresholds = useStorage('pools').data?.find((pool) => pool.thresholds)?.thresholds;
-  return (
-    <>
-      <p className="figure">
-        {bytes(capacity.freeBytes)} <span>{t.overview.freeOf(bytes(capacity.sizeBytes))}</span>
-      </p>
-      <Bar
-        label={t.overview.capacity}
-        whole={capacity.sizeBytes}
-        thresholds={thresholds}
-        shares={[
-          { kind: 'used', label: t.used, value: capacity.usedBytes },
-          { kind: 'reserved', label: t.reserved, value: capacity.reservedBytes },
-          { kind: 'free', label: t.free, value: capacity.freeBytes },
-        ]}
-      />
-      <p className="hint">{t.overview.reservedAbout}</p>
-    </>
   );
 }
 

@@ -1,12 +1,13 @@
 import { useResource } from '../api/live.ts';
-import type { Allocation, Pool } from '../api/model.ts';
-import { bytes, count } from '../format.ts';
+import type { Allocation, Pool, PoolSpace } from '../api/model.ts';
+import { bytes } from '../format.ts';
 import { AllocationMap } from '../components/allocation-map.tsx';
 import { Opener } from '../components/dialog.tsx';
 import { ForecastCharts } from '../components/forecast.tsx';
 import { Busiest } from '../components/busiest.tsx';
 import { IoHistory } from '../components/io-history.tsx';
 import { Empty, Loaded, Page, Section } from '../components/page.tsx';
+import { Fullness, SpaceSummary } from '../components/space.tsx';
 import { Command, Fact, Facts, Filled, Status, Usage, byStatus } from '../components/widgets.tsx';
 import type { Column } from '../components/table.tsx';
 import { Table } from '../components/table.tsx';
@@ -37,16 +38,19 @@ const nameOf = ({ system, path }: Located<Pool>): string => `${system}:${path}`;
 export function Pools({ system }: { system?: string }) {
   const { t } = useMessages();
   const pools = useStorage('pools', system);
+  const size = (key: 'used' | 'reserved' | 'free' | 'capacity', field: keyof PoolSpace): Column<Located<Pool>> => ({
+    key,
+    title: t[key],
+    show: (each) => bytes(each.space[field]),
+    by: (each) => each.space[field],
+    isNumber: true,
+    isExtra: true,
+  });
   const columns: Column<Located<Pool>>[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
     { key: 'name', title: t.name, show: nameOf, by: nameOf },
     { key: 'kind', title: t.kind, show: (each) => t.held[each.kind] ?? each.kind, by: (each) => each.kind, isExtra: true },
-    {
-      key: 'data',
-      title: t.pools.data,
-      show: (each) => <Usage label={each.name} used={each.usedBytes} whole={each.capacityBytes} thresholds={each.thresholds} />,
-      by: (each) => each.usedBytes / (each.capacityBytes || 1),
-    },
+    { key: 'full', title: t.full, show: (each) => <Fullness label={each.name} space={each.space} thresholds={each.thresholds} />, by: (each) => each.space.fullRatio },
     {
       key: 'metadata',
       title: t.pools.metadata,
@@ -56,10 +60,14 @@ export function Pools({ system }: { system?: string }) {
         ),
       isExtra: true,
     },
-    { key: 'size', title: t.size, show: (each) => bytes((each.usable ?? each).sizeBytes), by: (each) => (each.usable ?? each).sizeBytes, isNumber: true, isExtra: true },
+    size('used', 'usedBytes'),
+    size('reserved', 'reservedBytes'),
+    size('free', 'freeBytes'),
+    size('capacity', 'capacityBytes'),
   ];
   const hasMetadata = pools.data?.some((each) => each.metadataSizeBytes !== null);
-  const shown = columns.filter(({ key }) => key !== 'metadata' || hasMetadata);
+  const hasReserved = pools.data?.some((each) => each.space.reservedBytes > 0);
+  const shown = columns.filter(({ key }) => (key !== 'metadata' || hasMetadata) && (key !== 'reserved' || hasReserved));
   const pageOf = (each: Located<Pool>): string => to('pools', each.system, each.uuid);
   return (
     <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Command text="lumeo up /srv/pool" />} />}>
@@ -109,34 +117,37 @@ export function ExtendPool({ pool, isMetadata = false }: { pool: Located<Pool>; 
 }
 
 function Details({ pool }: { pool: Located<Pool> }) {
-  const { t, language } = useMessages();
+  const { t } = useMessages();
   const volumes = useStorage('volumes', pool.system).data?.filter(({ poolUuid }) => poolUuid === pool.uuid) ?? [];
   const hasMap = useSystem(pool.system)?.served;
   const allocation = useResource<Allocation>(hasMap ? at(pool.system, 'pools', pool.uuid, 'allocation') : null).data;
-  const isNominal = pool.capacityBytes === pool.sizeBytes;
-  const times = (size: number): string => count(Math.round((10 * size) / (pool.sizeBytes || 1)) / 10, language);
   return (
     <>
       <AlertsOf system={pool.system} subject={pool.uuid} />
       <div className="two">
-        {isNominal && pool.usable && <Filled title={t.pools.usable} whole={pool.usable.sizeBytes} used={pool.usable.usedBytes} />}
-        <Filled title={isNominal && pool.usable ? t.pools.raw : t.pools.data} whole={pool.capacityBytes} used={pool.usedBytes} thresholds={pool.thresholds} />
+        <Section title={t.capacity}>
+          <SpaceSummary space={pool.space} thresholds={pool.thresholds} />
+          {pool.replicas !== null && <p className="hint">{t.space.replicas(pool.replicas)}</p>}
+        </Section>
         {pool.metadataCapacityBytes !== null && (
-          <Filled title={t.pools.metadata} whole={pool.metadataCapacityBytes} used={pool.metadataUsedBytes ?? 0} thresholds={pool.metadataThresholds} />
+          <Section title={t.pools.metadata}>
+            <Filled title={t.pools.metadataAbout} whole={pool.metadataCapacityBytes} used={pool.metadataUsedBytes ?? 0} thresholds={pool.metadataThresholds} />
+          </Section>
         )}
       </div>
       <Facts>
         <Fact name={t.kind}>{t.held[pool.kind] ?? pool.kind}</Fact>
-        {!isNominal && (
+        {pool.capacityBytes !== pool.sizeBytes && (
           <Fact name={t.size}>
             {bytes(pool.sizeBytes)}
             <p className="hint">{pool.capacityBytes < pool.sizeBytes ? t.pools.limitedByDisk : t.pools.autoExtended}</p>
           </Fact>
         )}
+        {pool.replicas !== null && <Fact name={t.pools.raw}>{t.cluster.allocatedOf(bytes(pool.usedBytes), bytes(pool.sizeBytes))}</Fact>}
         {pool.thin && (
           <Fact name={t.pools.promised}>
-            {bytes(pool.virtualBytes)}
-            <p className="hint">{t.pools.overProvisioning(times(pool.virtualBytes), times(pool.provisionedBytes))}</p>
+            {bytes(pool.provisionedBytes)}
+            <p className="hint">{t.pools.promisedAbout}</p>
           </Fact>
         )}
         <Fact name={t.pools.block}>{bytes(pool.unitBytes)}</Fact>

@@ -26,7 +26,7 @@ import { MoveButton, Moving } from './migration.tsx';
 import { CreatePolicy } from './policies.tsx';
 import { PropertiesSection } from './properties.tsx';
 import { Recovery } from './recovery.tsx';
-import { fillOf, takenBytes, kindOf } from './volumes.tsx';
+import { fillOf, kindOf } from './volumes.tsx';
 
 interface Of {
   volume: Located<Volume>;
@@ -113,7 +113,8 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
       <AlertsOf system={volume.system} subject={volume.uuid} />
       {!volume.isSnapshot && <Moving volume={volume} />}
       <FileSystemSection volume={volume} />
-      {canExplain(volume) ? <SpaceExplanation volume={volume} /> : <Space volume={volume} others={all.length} />}
+      <Space volume={volume} others={all.length} />
+      {canExplain(volume) && <SpaceExplanation volume={volume} />}
       {family && family.children.length > 0 && (
         <Section title={t.volumes.lineage} about={t.volumes.lineageAbout}>
           <ul className="family">
@@ -134,40 +135,31 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
   );
 }
 
-/** Shows usage relative to the pool, because a thin volume's size says little about its usage. */
 function Space({ volume, others }: Of & { others: number }) {
   const { t } = useMessages();
-  const pool = find(useStorage('pools', volume.system).data, volume.poolUuid);
-  const taken = takenBytes(volume);
-  const freed = volume.exclusiveBytes === null ? null : Math.min(taken, volume.exclusiveBytes);
+  const { usedBytes, reservedBytes, exclusiveBytes, sharedBytes, snapshotsBytes } = volume.space;
   const fill = volume.storeSizeBytes === null ? null : fillOf(volume);
   return (
     <Section title={t.volumes.space}>
       {fill && <Filled title={t.targets['snapshot-store'] ?? ''} {...fill} thresholds={volume.thresholds} />}
-      {pool && (
-        <>
-          <p className="figure">
-            {bytes(taken)} <span>{t.volumes.ofPool(bytes(pool.capacityBytes))}</span>
-          </p>
-          <Bar
-            label={t.volumes.share}
-            whole={pool.capacityBytes}
-            shares={
-              freed === null
-                ? [{ kind: 'used', label: t.used, value: taken }]
-                : [
-                    { kind: 'exclusive', label: t.exclusive, value: freed },
-                    { kind: 'shared', label: t.shared, value: taken - freed },
-                  ]
-            }
-          />
-        </>
+      <p className="figure">
+        {bytes(usedBytes)} <span>{reservedBytes > 0 ? t.space.usedAndReserved(bytes(reservedBytes), bytes(volume.sizeBytes)) : t.space.usedOf(bytes(volume.sizeBytes))}</span>
+      </p>
+      {exclusiveBytes !== null && sharedBytes !== null && (exclusiveBytes > 0 || sharedBytes > 0) && (
+        <Bar
+          label={t.volumes.space}
+          whole={exclusiveBytes + sharedBytes}
+          shares={[
+            { kind: 'exclusive', label: t.exclusive, value: exclusiveBytes },
+            { kind: 'shared', label: t.shared, value: sharedBytes },
+          ]}
+        />
       )}
-      {!volume.isSnapshot && volume.countedAt !== null && volume.snapshotsBytes !== 0 && (
-        <p>{volume.snapshotsBytes === null ? t.volumes.snapshotSpaceUnknown : t.volumes.snapshotsWouldFree(bytes(volume.snapshotsBytes))}</p>
+      {!volume.isSnapshot && volume.countedAt !== null && snapshotsBytes !== 0 && (
+        <p>{snapshotsBytes === null ? t.volumes.snapshotSpaceUnknown : t.volumes.snapshotsWouldFree(bytes(snapshotsBytes))}</p>
       )}
       {/* A write or a new snapshot changes the exclusive space. */}
-      <ExclusiveSpaceStatus key={`${taken} ${others}`} volumes={[volume]}>
+      <ExclusiveSpaceStatus key={`${usedBytes} ${others}`} volumes={[volume]}>
         {wouldFree(volume, t)}
       </ExclusiveSpaceStatus>
     </Section>
@@ -182,7 +174,7 @@ function Member({ descent: { volume, children }, current }: { descent: LineageNo
       <Link href={pageOf(volume)} className={`member ${role}`} aria-current={volume.uuid === current ? 'true' : undefined}>
         <strong>{volume.name}</strong>
         <span>{t.kinds[role]}</span>
-        <span>{bytes(takenBytes(volume))}</span>
+        <span>{t.space.used(bytes(volume.space.usedBytes))}</span>
         {volume.createdAt && <time dateTime={volume.createdAt}>{moment(volume.createdAt, language)}</time>}
       </Link>
       {children.length > 0 && (

@@ -70,7 +70,6 @@ interface VolumesProps {
 
 export function Volumes({ volumes, isSnapshots = false, isPart = false }: VolumesProps) {
   const { t } = useMessages();
-  const poolSizes = new Map(useStorage('pools').data?.map(({ uuid, sizeBytes }) => [uuid, sizeBytes]));
   const counts = new Map<string, number>();
   for (const { name } of volumes) {
     counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -78,6 +77,14 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
   // Narrow screens hide the origin column, which distinguishes snapshots with the same name.
   const nameOf = ({ name, path }: Volume): string => (counts.get(name) === 1 ? name : path.slice(path.lastIndexOf('/') + 1));
   const whereOf = (each: Located<Volume>): string => `${each.system}:${each.pool}`;
+  const size = (key: string, title: string, field: keyof Volume['space']): Column<Located<Volume>> => ({
+    key,
+    title,
+    show: (each) => bytes(each.space[field]),
+    by: (each) => each.space[field] ?? -1,
+    isNumber: true,
+    isExtra: true,
+  });
   const columns: (Column<Located<Volume>> | false)[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
     {
@@ -106,31 +113,18 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     },
     volumes.some((each) => fillOf(each) !== null) && {
       key: 'fill',
-      title: t.volumes.fill,
+      title: t.full,
       show: (each) => {
         const fill = fillOf(each);
         return fill && <Usage label={each.name} {...fill} thresholds={each.thresholds} />;
       },
       isExtra: true,
     },
-    !isSnapshots && {
-      key: 'share',
-      title: t.volumes.share,
-      show: (each) => <Usage label={each.name} used={takenBytes(each)} whole={poolSizes.get(each.poolUuid) ?? 0} />,
-      by: (each) => takenBytes(each) / (poolSizes.get(each.poolUuid) ?? Infinity),
-      isExtra: true,
-    },
-    { key: 'used', title: t.used, show: (each) => bytes(takenBytes(each)), by: takenBytes, isNumber: true, isExtra: true },
     { key: 'size', title: t.size, show: (each) => bytes(each.sizeBytes), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
-    !isSnapshots && {
-      key: 'snapshotSpace',
-      title: t.volumes.snapshotSpace,
-      show: (each) => bytes(each.snapshotsBytes),
-      by: (each) => each.snapshotsBytes ?? -1,
-      isNumber: true,
-      isExtra: true,
-    },
-    { key: 'freed', title: t.volumes.freed, show: (each) => bytes(each.exclusiveBytes), by: (each) => each.exclusiveBytes ?? -1, isNumber: true },
+    size('used', t.used, 'usedBytes'),
+    volumes.some((each) => each.space.reservedBytes > 0) && size('reserved', t.reserved, 'reservedBytes'),
+    !isSnapshots && size('snapshotSpace', t.volumes.snapshotSpace, 'snapshotsBytes'),
+    { ...size('exclusive', t.exclusive, 'exclusiveBytes'), isExtra: false },
   ];
   return (
     <>
@@ -145,14 +139,9 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
         isDescending={isSnapshots || isPart}
         isPart={isPart}
       />
-      <ExclusiveSpaceStatus volumes={volumes}>{t.volumes.freedAbout}</ExclusiveSpaceStatus>
+      <ExclusiveSpaceStatus volumes={volumes}>{t.space.exclusiveAbout}</ExclusiveSpaceStatus>
     </>
   );
-}
-
-/** Returns the pool space that a volume uses, including shared blocks. */
-export function takenBytes(volume: Volume): number {
-  return volume.storeSizeBytes ?? volume.usedBytes ?? volume.sizeBytes;
 }
 
 /** Returns the usage of a volume's snapshot store or mounted file system. */

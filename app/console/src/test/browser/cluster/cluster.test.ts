@@ -1,8 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Locator } from 'playwright-core';
 import { beforeAll, expect } from 'vitest';
 import type { Cluster, TierReport } from '../../../main/web/api/cluster.ts';
-import type { Role, System } from '../../../main/web/api/model.ts';
+import type { Pool, Role, System } from '../../../main/web/api/model.ts';
+import { percent } from '../../../main/web/format.ts';
 import { PASSWORD, api } from '../api.ts';
 import { DESK, NIGHT, PHONE, Visit, test } from '../visit.ts';
 
@@ -106,7 +108,7 @@ test('the page is as bad as its worst alert, also when the masters see nothing w
     { ...alert, since, id: '1', rule: 'PoolDataFull', severity: 'critical', object: 'pool', problem: { ...problem, title: 'The pool is full' } },
     { ...alert, since, id: '2', rule: 'DiskFailed', severity: 'warning', object: 'datanode-1/disk-1', problem: { ...problem, title: 'A disk has failed' } },
   ];
-  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, problems: [], health: 'ok', stale: false, usable: { ...real.usable, freeBytes: 0 }, space, nodes } }));
+  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, problems: [], health: 'ok', stale: false, poolSpace: { ...real.poolSpace, freeBytes: 0, fullRatio: 1 }, space, nodes } }));
   await page.route('**/api/v1/alerts', (route) => route.fulfill({ json: alerts }));
 
   // Loaded anew, since the console keeps the alerts that it has read.
@@ -127,6 +129,8 @@ test('a volume says what it costs, and its dialog what deleting it would free', 
 
   await visit.go('/volumes');
   await page.getByRole('link', { name: /db$/ }).click();
+  await page.getByRole('region', { name: 'Space', exact: true }).getByText('0 B used and 1 GiB reserved, of 1 GiB').waitFor();
+  await page.getByText('Deleting it permanently would free 1 GiB').waitFor();
   await page.getByRole('region', { name: 'Raw space usage' }).getByText('3 GiB over all replicas').waitFor();
   await page.getByRole('button', { name: 'Delete', exact: true }).click();
   await page.getByRole('dialog').getByText('−3 GiB', { exact: true }).waitFor();
@@ -150,6 +154,25 @@ test('the overview tells of the stopped datanode, and usable space leaves it out
   // Less if this machine's disk is smaller than a datanode's capacity.
   const size = /free of ([\d.]+) GiB/;
   expect(Number(size.exec(await visit.page.getByText(size).innerText())?.[1])).toBeLessThanOrEqual(25.6);
+  await visit.end();
+});
+
+test('the list of pools, the pool and the cluster say alike how full it is', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer', DESK);
+  const read = async (address: string, place: Locator): Promise<string | undefined> => {
+    await visit.go(address);
+    return /<?\d+ %/.exec(await place.innerText())?.[0];
+  };
+  const figure = visit.page.getByRole('region', { name: 'Capacity' }).locator('.figure');
+  const row = visit.page.getByRole('row', { name }).locator('.usage').first();
+
+  await expect
+    .poll(async () => {
+      const [pool] = await api<Pool[]>('GET', `/systems/${name}/pools`);
+      const shown = [await read('/pools', row), await read(`/pools/${name}/pool`, figure), await read(`/clusters/${name}`, figure)];
+      return shown.filter((each) => each !== percent(pool?.space.fullRatio ?? NaN, 1));
+    })
+    .toEqual([]);
   await visit.end();
 });
 

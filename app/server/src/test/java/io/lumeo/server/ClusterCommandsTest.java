@@ -69,7 +69,7 @@ class ClusterCommandsTest {
         .untilAsserted(() ->
             assertThat(cluster.lumeo("cluster status"))
                 .containsPattern("health: +ok")
-                .containsPattern("usable: .* free of .* GiB, at replicas=3\nraw: .* of .* GiB")
+                .containsPattern("space: .* free of .* GiB .*, at replicas=3\nraw: .* of .* GiB")
                 .containsPattern("master-\\d +master +up, leader")
                 .containsPattern("datanode-4 +datanode +up .* zone-1 +[\\d.]+ GiB")
                 .containsPattern("gateway-1 +gateway +up"));

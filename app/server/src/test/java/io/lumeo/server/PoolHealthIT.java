@@ -58,7 +58,7 @@ class PoolHealthIT {
       assertThat(doctor())
           .contains("disk under", "pool.data has only")
           .doesNotContain("pool extend");
-      assertThat(lumeo("pool list")).contains("USABLE FREE", "critical");
+      assertThat(lumeo("pool list")).contains("CAPACITY", "critical");
       server.awaitNotification("PoolDiskFull", "critical");
       assertThat(server.freeBytes()).isLessThanOrEqualTo(3 * MIB);
 

@@ -9,6 +9,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeSpace;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,6 +48,15 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
     public Count withSnapshots(long bytes) {
       return new Count(exclusiveBytes, countedAt, bytes);
     }
+  }
+
+  /// Returns the space of a volume.
+  ///
+  /// @param count null if it was never counted
+  public static VolumeSpace spaceOf(Inventory inventory, Volume volume, @Nullable Count count) {
+    return count == null
+        ? VolumeSpace.of(volume)
+        : VolumeSpace.of(inventory, volume, count.exclusiveBytes(), count.snapshotsBytes());
   }
 
   /// The snapshots of each volume that has any, including those in the trash, by the volume's UUID.

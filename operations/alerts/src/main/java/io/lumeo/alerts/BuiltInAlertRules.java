@@ -116,7 +116,9 @@ public final class BuiltInAlertRules {
                       "Delete unneeded snapshots: each uses more metadata as it diverges"
                           + " from its origin."));
       case POOL_DATA_FULL ->
-          share(new Ratio(Metric.THIN_POOL_DATA_USED_BYTES, Metric.THIN_POOL_DATA_CAPACITY_BYTES))
+          share(
+                  new Ratio(
+                      Metric.THIN_POOL_DATA_ALLOCATED_BYTES, Metric.THIN_POOL_DATA_CAPACITY_BYTES))
               .above(warning(0.80), warning(0.85), critical(0.90))
               .remedies(
                   manual("Extend the pool, trim its file systems, or delete unneeded snapshots."),

@@ -9,8 +9,7 @@ import java.util.Locale;
 /// The over-provisioning of a thin pool: its volumes' virtual sizes against its real size. At a
 /// ratio of 2 the pool is full when every volume is half written.
 ///
-/// @param provisionedBytes the sizes of the active thin volumes, over all replicas, without
-///   snapshots
+/// @param provisionedBytes the sizes of the active thin volumes, without snapshots
 /// @param provisionedWithSnapshotsBytes the same with snapshots, each counted at its full size
 /// @param sizeBytes the pool's data now
 /// @param reachableBytes what the pool's data can be extended to
@@ -35,13 +34,13 @@ public record OverProvisioningRatio(
     var withSnapshots = 0L;
     for (var volume : inventory.volumes()) {
       if (volume.dataPool().equals(pool.uuid()) && volume.active() && isThin(volume)) {
-        long bytes = volume.sizeBytes() * pool.traits().replicasOf(volume);
+        long bytes = volume.sizeBytes();
         withSnapshots += bytes;
         provisioned += volume.isSnapshot() ? 0 : bytes;
       }
     }
     return new OverProvisioningRatio(
-        provisioned, withSnapshots, pool.data().sizeBytes(), reachableBytes);
+        provisioned, withSnapshots, pool.dataSizeBytes(), reachableBytes);
   }
 
   private static boolean isThin(Volume volume) {

@@ -7,14 +7,11 @@ import static org.assertj.core.api.Assertions.within;
 import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.ReplicatedSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.property.PropertyTable;
-import io.lumeo.storage.property.PropertyValues;
-import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SamplePoolTraits;
 import java.time.Duration;
 import java.time.Instant;
@@ -245,28 +242,13 @@ class CapacityTest {
   }
 
   @Test
-  void provisionedSizeIncludesReplicas() {
-    var traits =
-        RecordCopy.of(POOL.traits())
-            .set(PoolTraits::properties)
-            .to(List.of(PropertyTable.REPLICAS))
-            .build();
-    var cluster = RecordCopy.of(POOL).set(Pool::traits).to(traits).build();
-    var twice =
-        RecordCopy.of(volume("a", Volume.Kind.THIN, 1500, true))
-            .set(Volume::layout)
-            .to(new RaidLayout(1, 2))
-            .build();
+  void clusterVolumesAreComparedWithItsCapacityNotItsRawSize() {
+    var cluster = POOL.withUsable(new ReplicatedSpace(300, 0, 0, 3));
+    var volume = volume("a", Volume.Kind.THIN, 1500, true).withLayout(new RaidLayout(1, 3));
     var inventory =
-        new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
+        new Inventory("host", NOW, List.of(cluster), List.of(volume), List.of(), List.of());
 
-    assertThat(OverProvisioningRatio.of(inventory, cluster, 2000).provisionedBytes())
-        .isEqualTo(3000);
-    assertThat(OverProvisioningRatio.of(inventory, POOL, 2000).provisionedBytes()).isEqualTo(1500);
-    assertThat(traits.replicasFor(PropertyValues.NONE)).isEqualTo(3);
-    assertThat(traits.replicasFor(PropertyValues.of(PropertyTable.REPLICAS, 2L))).isEqualTo(2);
-    assertThat(POOL.traits().replicasFor(PropertyValues.of(PropertyTable.REPLICAS, 2L)))
-        .isEqualTo(1);
+    assertThat(OverProvisioningRatio.of(inventory, cluster, 300).ratio()).isEqualTo(5);
   }
 
   @Test

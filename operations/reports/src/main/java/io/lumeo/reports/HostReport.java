@@ -5,7 +5,9 @@ import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeSpace;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Comparator;
@@ -86,7 +88,7 @@ public record HostReport(
     return new PoolReport(
         inventory.nameOf(pool),
         pool.traits().term(),
-        pool.dataCapacity(),
+        PoolSpace.of(inventory, pool),
         pool.isThin() ? statuses.poolData() : UsageThresholds.NONE,
         pool.metadataCapacity(),
         pool.isThin() ? statuses.poolMetadata() : UsageThresholds.NONE,
@@ -103,7 +105,8 @@ public record HostReport(
         place.orElse("") + volume.name(),
         volume.kind(),
         volume.sizeBytes(),
-        volume.data(),
+        VolumeSpace.of(volume),
+        hasStore ? volume.data() : null,
         fileSystem == null ? null : fileSystem.mountPoint(),
         fileSystem == null ? null : fileSystem.usage(),
         hasStore ? statuses.snapshotStore() : statuses.fileSystem(),

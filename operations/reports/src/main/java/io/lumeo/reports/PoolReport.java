@@ -2,6 +2,7 @@ package io.lumeo.reports;
 
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.UsageThresholds;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.Comparator;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record PoolReport(
     String name,
     String kind,
-    SpaceUsage data,
+    PoolSpace data,
     UsageThresholds dataThresholds,
     @Nullable SpaceUsage metadata,
     UsageThresholds metadataThresholds,
@@ -33,7 +34,7 @@ public record PoolReport(
   /// Returns whether no space is left for writes. A fully allocated volume group does not count.
   boolean isFull() {
     return health.state() == HealthStatus.State.OUT_OF_SPACE
-        || (canFill() && data.sizeBytes() > 0 && data.freeBytes() == 0);
+        || (canFill() && data.capacityBytes() > 0 && data.freeBytes() == 0);
   }
 
   boolean canFill() {
@@ -42,11 +43,11 @@ public record PoolReport(
 
   /// The worst threshold that its data or metadata have reached.
   DisplayedHealthStatus usageLevel() {
-    var level = dataThresholds.status(data.ratio());
+    var level = dataThresholds.status(data.fullRatio());
     return metadata == null ? level : level.or(metadataThresholds.status(metadata.ratio()));
   }
 
   double fullness() {
-    return Math.max(data.ratio(), metadata == null ? 0 : metadata.ratio());
+    return Math.max(data.fullRatio(), metadata == null ? 0 : metadata.ratio());
   }
 }

@@ -12,7 +12,6 @@ import io.lumeo.reports.ReportRenderer.Figure;
 import io.lumeo.reports.ReportRenderer.Style;
 import io.lumeo.reports.ReportRenderer.Text;
 import io.lumeo.storage.SpaceUsage;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -98,7 +97,7 @@ final class ReportLayout {
   }
 
   private void problems() {
-    page.heading(2, "Action required");
+    page.heading(2, data.problems().isEmpty() ? "Health" : "Action required");
     if (data.problems().isEmpty()) {
       page.paragraph(withoutAlerts());
     }
@@ -156,7 +155,7 @@ final class ReportLayout {
     remark(
         "Recommended size of each pool. At this size, there is a 90 % probability that 20"
             + " % of the pool stays free.");
-    var titles = new ArrayList<>(List.of("System", "Pool", "Size"));
+    var titles = new ArrayList<>(List.of("System", "Pool", "Capacity"));
     for (var need : data.plans().getFirst().needs()) {
       titles.add("In %d months".formatted(need.months()));
     }
@@ -203,7 +202,7 @@ final class ReportLayout {
     if (!host.volumes().isEmpty()) {
       page.heading(4, "Volumes and snapshots");
       table(
-          List.of("Volume", "Kind", "Size", "In use", "File system", "Health"),
+          List.of("Volume", "Kind", "Size", "Used", "Reserved", "File system", "Health"),
           host.volumes(),
           ReportLayout::volume);
     }
@@ -211,13 +210,27 @@ final class ReportLayout {
 
   private void pools(List<PoolReport> pools) {
     table(
-        List.of("Pool", "Kind", "Data", "Metadata", "Growth", "Health"),
+        List.of(
+            "Pool",
+            "Kind",
+            "Capacity",
+            "Used",
+            "Reserved",
+            "Free",
+            "Full",
+            "Metadata",
+            "Growth",
+            "Health"),
         pools,
         pool ->
             List.of(
                 name(pool.name()),
                 plain(pool.kind()),
-                bar("", pool.data(), pool.dataThresholds()),
+                size(pool.data().capacityBytes()),
+                size(pool.data().usedBytes()),
+                size(pool.data().reservedBytes()),
+                size(pool.data().freeBytes()),
+                fullness(pool.data().fullRatio(), pool.dataThresholds()),
                 bar("", pool.metadata(), pool.metadataThresholds()),
                 perDay(pool.growth()),
                 health(pool.health(), pool.status())));
@@ -272,10 +285,11 @@ final class ReportLayout {
     return List.of(
         name(volume.name()),
         plain(volume.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ')),
-        plain(HumanFormat.approximateBytes(volume.sizeBytes())),
-        volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
-            ? bar("", volume.data(), volume.thresholds())
-            : plain(use(volume.data())),
+        size(volume.sizeBytes()),
+        volume.store() == null
+            ? size(volume.space().usedBytes())
+            : bar("", volume.store(), volume.thresholds()),
+        size(volume.space().reservedBytes()),
         bar(
             volume.mountPoint() == null ? "" : volume.mountPoint() + ": ",
             volume.fileSystem(),
@@ -368,20 +382,26 @@ final class ReportLayout {
         (bytes < 0 ? "−" : "+") + HumanFormat.approximateBytes(Math.abs(bytes)) + " a day");
   }
 
+  private static Text size(@Nullable Long bytes) {
+    return plain(bytes == null ? NONE : HumanFormat.approximateBytes(bytes));
+  }
+
+  private static Text fullness(double ratio, UsageThresholds thresholds) {
+    return new Text(HumanFormat.percent(ratio), Style.of(thresholds.status(ratio)), ratio);
+  }
+
   private static Text bar(String label, @Nullable SpaceUsage usage, UsageThresholds thresholds) {
     return usage == null
         ? plain(label + NONE)
         : new Text(label + use(usage), Style.of(thresholds.status(usage.ratio())), usage.ratio());
   }
 
-  private static String use(@Nullable SpaceUsage usage) {
-    return usage == null
-        ? NONE
-        : "%s of %s (%s)"
-            .formatted(
-                HumanFormat.approximateBytes(usage.usedBytes()),
-                HumanFormat.approximateBytes(usage.sizeBytes()),
-                HumanFormat.percent(usage.ratio()));
+  private static String use(SpaceUsage usage) {
+    return "%s of %s (%s)"
+        .formatted(
+            HumanFormat.approximateBytes(usage.usedBytes()),
+            HumanFormat.approximateBytes(usage.sizeBytes()),
+            HumanFormat.percent(usage.ratio()));
   }
 
   /// The reason if the health is bad, else the status by the alerts.

@@ -4,6 +4,7 @@ import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeSpace;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// A report's row for one volume or snapshot.
 ///
 /// @param name qualified with its pool
-/// @param data its usage (store usage for a classic snapshot); null if unknown
+/// @param store that of a classic snapshot; otherwise null
 /// @param mountPoint null if it is not mounted
 /// @param fileSystem the file system's usage; null if unknown
 /// @param thresholds those of a classic snapshot's store, otherwise of the file system
@@ -19,7 +20,8 @@ public record VolumeReport(
     String name,
     Volume.Kind kind,
     long sizeBytes,
-    @Nullable SpaceUsage data,
+    VolumeSpace space,
+    @Nullable SpaceUsage store,
     @Nullable String mountPoint,
     @Nullable SpaceUsage fileSystem,
     UsageThresholds thresholds,
@@ -35,7 +37,6 @@ public record VolumeReport(
 
   /// How close it is to full; a fully mapped thin volume is harmless.
   private double fullness() {
-    var store = data == null || kind != Volume.Kind.CLASSIC_SNAPSHOT ? 0 : data.ratio();
-    return Math.max(store, fileSystem == null ? 0 : fileSystem.ratio());
+    return Math.max(store == null ? 0 : store.ratio(), fileSystem == null ? 0 : fileSystem.ratio());
   }
 }

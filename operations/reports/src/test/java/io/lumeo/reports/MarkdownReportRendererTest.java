@@ -9,6 +9,7 @@ import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.problem.Severity;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.RecordCopy;
@@ -148,7 +149,7 @@ class MarkdownReportRendererTest {
     return new PoolReport(
         name,
         "pool",
-        new SpaceUsage(100, used),
+        PoolSpace.of(new SpaceUsage(100, used), 0),
         levels,
         new SpaceUsage(100, metadataUsed),
         levels,

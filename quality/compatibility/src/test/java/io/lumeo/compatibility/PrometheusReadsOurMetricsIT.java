@@ -291,7 +291,7 @@ class PrometheusReadsOurMetricsIT {
         MetricSample.of("lumeo_host_up", Map.of("host", "db1"), 1),
         MetricSample.of("lumeo_snapshot_cow_used_ratio", snapshot, 0.8),
         MetricSample.of("lumeo_snapshot_invalid", snapshot, 1),
-        MetricSample.of("lumeo_thin_pool_data_used_bytes", pool, 96),
+        MetricSample.of("lumeo_thin_pool_data_allocated_bytes", pool, 96),
         MetricSample.of("lumeo_thin_pool_data_capacity_bytes", pool, 100),
         MetricSample.of("lumeo_thin_pool_metadata_used_bytes", pool, 71),
         MetricSample.of("lumeo_thin_pool_metadata_size_bytes", pool, 100),

@@ -47,8 +47,21 @@ public final class FakeDriver implements StorageDriver {
   /// Keyed by state directory and name, so that commands and the server in one JVM share a system.
   private static final Map<Path, InMemoryStorageSystem> SYSTEMS = new ConcurrentHashMap<>();
 
+  private static final Map<String, Opener> SUBSTITUTES = new ConcurrentHashMap<>();
+
+  /// Opens another driver's system.
+  public interface Opener {
+    StorageSystem open(Path state, InstantSource clock) throws StorageException;
+  }
+
   /// For the [java.util.ServiceLoader].
   public FakeDriver() {}
+
+  /// Lets the systems of this name be another driver's, on a simulated host that no configuration
+  /// can name.
+  public static void substitute(String name, Opener opener) {
+    SUBSTITUTES.put(name, opener);
+  }
 
   /// A system that was opened before, for a test to write to.
   public static InMemoryStorageSystem opened(String name, Path state) {
@@ -62,7 +75,12 @@ public final class FakeDriver implements StorageDriver {
 
   @Override
   public StorageSystem open(
-      String name, Map<String, String> options, Path state, InstantSource clock) {
+      String name, Map<String, String> options, Path state, InstantSource clock)
+      throws StorageException {
+    var substitute = SUBSTITUTES.get(name);
+    if (substitute != null) {
+      return substitute.open(state, clock);
+    }
     return new ForwardingStorageSystem(
         SYSTEMS.computeIfAbsent(state.resolve(name), _ -> rack(name, clock))) {
       @Override

@@ -8,7 +8,6 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 
 /// Checks free space in the target pool before writing, since a full pool stops every volume in it
@@ -66,10 +65,8 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
         .orElse(pool);
   }
 
-  /// Assumes default volume options, with which copies are created.
   private long requiredBytes(List<VolumeRange> extents) {
-    return VolumeRange.coveredBytes(extents, pool.unitBytes())
-        * pool.traits().replicasFor(PropertyValues.NONE);
+    return VolumeRange.coveredBytes(extents, pool.unitBytes());
   }
 
   private void check(List<VolumeRange> extents, SpaceUsage data) throws OutOfSpace {

@@ -153,6 +153,12 @@ public record Inventory(
         .flatMap(pool -> pool(Objects.requireNonNullElse(pool.traits().dataPool(), pool.uuid())));
   }
 
+  /// The number of bytes that [SpaceAccounting] counts for each byte of a volume.
+  public int replicasOf(Volume volume) {
+    var pool = pool(volume.pool());
+    return pool.isPresent() && pool.get().usable() != null ? volume.layout().copies() : 1;
+  }
+
   /// The volumes and snapshots whose data is stored in a pool, even if they belong to another.
   public List<Volume> volumesStoredIn(Pool pool) {
     return volumes.stream().filter(volume -> volume.dataPool().equals(pool.uuid())).toList();
@@ -248,18 +254,18 @@ public record Inventory(
     long ownFree = 0;
     long sharedFree = 0;
     for (var pool : rootPools()) {
-      used += pool.usableSpace().usedBytes();
+      used += pool.dataCapacity().usedBytes();
       if (pool.traits().sharing() == PoolTraits.SpaceSharing.FREE_SPACE) {
-        sharedFree = Math.max(sharedFree, pool.usableSpace().freeBytes());
+        sharedFree = Math.max(sharedFree, pool.dataCapacity().freeBytes());
       } else {
-        ownFree += pool.usableSpace().freeBytes();
+        ownFree += pool.dataCapacity().freeBytes();
       }
     }
     return new SpaceUsage(used + ownFree + sharedFree, used);
   }
 
   /// The usable size of several systems. Pools on one disk count its free space once.
-  public static long totalSizeBytes(List<Inventory> systems) {
+  static long totalSizeBytes(List<Inventory> systems) {
     long total = 0;
     var unclaimedByDisk = new HashMap<String, Long>();
     for (var system : systems) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param uuid its permanent identity; names may change
 /// @param traits its fixed characteristics, as its driver declares them
 /// @param parent the UUID of the pool that provides its space (a thin pool's volume group), or null
-/// @param data data usage; for a volume group, the allocated space
+/// @param data its size and allocated space as its system reports them; people see [PoolSpace]
 /// @param metadata metadata usage, or null if it has no metadata space
 /// @param unitBytes the allocation unit: an extent, a chunk or a data block
 /// @param sequence increases with every metadata change; a plan is valid only for the sequence at
@@ -47,7 +47,7 @@ public record Pool(
     Set<StorageCapability> capabilities,
     RaidLayout layout,
     @JsonFields(PropertyForms.OfPool.class) PropertyValues properties,
-    @Nullable SpaceUsage usable,
+    @Nullable ReplicatedSpace usable,
     @Nullable BackingFile dataFile,
     @Nullable BackingFile metadataFile,
     @OmitIfNull @Nullable IoErrors ioErrors)
@@ -112,10 +112,13 @@ public record Pool(
   public record AutoExtendRule(
       int thresholdPercent, int stepPercent, boolean monitored, @Nullable Long maximumBytes) {}
 
-  /// The data space that the pool really has: less than [#data] if the disk under a sparse file
-  /// lacks the space, and more if the pool extends that file by itself. Everything that shows free
-  /// space or decides by it uses this.
+  /// The client data that the pool can really hold, and the part that is used or reserved. It is
+  /// less than [#data] if that counts replicas or the disk under a sparse file lacks the space, and
+  /// more if the pool extends that file by itself. Everything that decides by free space uses this.
   public SpaceUsage dataCapacity() {
+    if (usable != null) {
+      return usable.capacity();
+    }
     return dataFile == null ? data : dataFile.capacity(data);
   }
 
@@ -124,19 +127,21 @@ public record Pool(
     return metadata == null || metadataFile == null ? metadata : metadataFile.capacity(metadata);
   }
 
-  /// [#dataCapacity] in bytes of client data.
-  public SpaceUsage usableSpace() {
-    return usable == null ? dataCapacity() : usable;
+  /// [#dataCapacity], or null if it only repeats [#data].
+  public @Nullable SpaceUsage dataCapacityIfDifferent() {
+    return usable == null && dataCapacity().equals(data) ? null : dataCapacity();
   }
 
-  /// [#usableSpace] for display beside [#data]; null if it would only repeat it.
-  public @Nullable SpaceUsage usableSpaceIfDifferent() {
-    return usable == null && dataCapacity().equals(data) ? null : usableSpace();
+  /// The current data size in bytes of client data.
+  public long dataSizeBytes() {
+    return usable == null ? data.sizeBytes() : usable.sizeBytes();
   }
 
-  /// The part of the current data size that can still be written.
+  /// The part of the current data size that can still be written; raw if [#data] is.
   public long dataFreeBytes() {
-    return Math.min(data.freeBytes(), dataCapacity().freeBytes());
+    return dataFile == null
+        ? data.freeBytes()
+        : Math.min(data.freeBytes(), dataCapacity().freeBytes());
   }
 
   /// The data file, if its disk will be full before the pool is. An extension then adds no space.

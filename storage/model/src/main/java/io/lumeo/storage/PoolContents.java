@@ -35,6 +35,11 @@ public record PoolContents(
         mayShareBlocks(pool, own));
   }
 
+  /// [#provisionedBytes], limited to the range of a `long`.
+  public long limitedProvisionedBytes() {
+    return provisionedBytes.min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
+  }
+
   /// The number of volumes and snapshots, including the trash.
   public long count() {
     return volumeCount + snapshotCount + trashCount;

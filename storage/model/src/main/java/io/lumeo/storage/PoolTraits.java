@@ -5,8 +5,6 @@ import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyForms;
-import io.lumeo.storage.property.PropertyTable;
-import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -76,16 +74,6 @@ public record PoolTraits(
   ///
   /// @param enforcer the component that enforces the limits, for messages: `LVM`
   public record SnapshotLimits(String enforcer, long metadataFreeBytes, int metadataFreePercent) {}
-
-  /// The number of pool bytes used per byte of this volume.
-  public int replicasOf(Volume volume) {
-    return supports(PropertyTable.REPLICAS) ? volume.layout().copies() : 1;
-  }
-
-  /// Like [#replicasOf], for a new volume with these properties.
-  public int replicasFor(PropertyValues values) {
-    return supports(PropertyTable.REPLICAS) ? values.get(PropertyTable.REPLICAS).intValue() : 1;
-  }
 
   /// Whether a property can be set for the pool or its volumes.
   public boolean supports(Property<?> property) {

@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.Set;
 
 /// Measures which volumes and snapshots of a [StorageSystem] use its space. Read-only and
-/// thread-safe.
+/// thread-safe. The results are in the unit of [Pool#data], so they may count every replica; see
+/// [VolumeSpace].
 public interface SpaceAccounting {
   /// Measures the space that each snapshot of a pool holds exclusively. Read-only; scans all of the
   /// pool's mappings, which takes seconds to a few minutes.

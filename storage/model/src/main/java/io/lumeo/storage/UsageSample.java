@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// @param data a pool's data blocks, a thin volume's mapped bytes or a classic snapshot's store;
 ///   null if not reported
 /// @param metadata a pool's metadata usage; null if there is no metadata
+/// @param usable as [Pool#usable]
 /// @param dataFile as [Pool#dataFile]
 /// @param metadataFile as [Pool#metadataFile]
 public record UsageSample(
@@ -16,12 +17,13 @@ public record UsageSample(
     @Nullable SpaceUsage data,
     @Nullable SpaceUsage metadata,
     HealthStatus health,
+    @Nullable ReplicatedSpace usable,
     @Nullable BackingFile dataFile,
     @Nullable BackingFile metadataFile) {
-  /// A sample of something that is not stored in files.
+  /// A sample of something that is neither replicated nor stored in files.
   public UsageSample(
       String uuid, @Nullable SpaceUsage data, @Nullable SpaceUsage metadata, HealthStatus health) {
-    this(uuid, data, metadata, health, null, null);
+    this(uuid, data, metadata, health, null, null, null);
   }
 
   /// The usage of a pool.
@@ -31,6 +33,7 @@ public record UsageSample(
         pool.data(),
         pool.metadata(),
         pool.health(),
+        pool.usable(),
         pool.dataFile(),
         pool.metadataFile());
   }
@@ -41,6 +44,7 @@ public record UsageSample(
         .data(data == null ? pool.data() : data)
         .metadata(metadata == null ? pool.metadata() : metadata)
         .health(health)
+        .usable(usable)
         .dataFile(dataFile)
         .metadataFile(metadataFile)
         .build();

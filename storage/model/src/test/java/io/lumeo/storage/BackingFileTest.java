@@ -39,7 +39,7 @@ class BackingFileTest {
   void poolsOnOneDiskCountItsFreeSpaceOnce() {
     var first = sparsePoolOn("a");
 
-    assertThat(first.pools().getFirst().usableSpaceIfDifferent())
+    assertThat(first.pools().getFirst().dataCapacityIfDifferent())
         .isEqualTo(new SpaceUsage(130, 100));
     assertThat(Inventory.totalSizeBytes(List.of(first, sparsePoolOn("a")))).isEqualTo(230);
     assertThat(Inventory.totalSizeBytes(List.of(first, sparsePoolOn("b")))).isEqualTo(260);
@@ -84,6 +84,7 @@ class BackingFileTest {
             data,
             null,
             HealthStatus.ok(),
+            null,
             new BackingFile("/pool.data", disk, 500, 30, 100, 0, false),
             null);
     return new Inventory(

@@ -30,7 +30,7 @@ final class ClusterStatusFormatter {
           Column.text("ADDRESS", NodeView::address),
           Column.text("ZONE", NodeView::zone),
           Column.<NodeView>text("HOST", NodeView::host).ifWide(),
-          Column.number("SIZE", node -> size(node, ClusterStatus.SpaceUsage::validBytes)),
+          Column.number("RAW SIZE", node -> size(node, ClusterStatus.SpaceUsage::validBytes)),
           Column.number("ALLOCATED", ClusterStatusFormatter::allocated),
           Column.<NodeView>number(
                   "ON DISK", node -> size(node, ClusterStatus.SpaceUsage::usedBytes))
@@ -70,13 +70,16 @@ final class ClusterStatusFormatter {
             + (cluster.leader() == null
                 ? "no leader"
                 : "%s is the leader, term %d".formatted(cluster.leader(), cluster.term())));
-    var usable = cluster.usable();
+    var pool = cluster.poolSpace();
     printer.line(
-        "usable:   %s free of %s, at replicas=%d"
+        "space:    %s used, %s reserved, %s free of %s (%s full), at replicas=%d"
             .formatted(
-                HumanFormat.bytes(usable.freeBytes()),
-                HumanFormat.bytes(usable.sizeBytes()),
-                usable.replicas()));
+                HumanFormat.bytes(pool.usedBytes()),
+                HumanFormat.bytes(pool.reservedBytes()),
+                HumanFormat.bytes(pool.freeBytes()),
+                HumanFormat.bytes(pool.capacityBytes()),
+                HumanFormat.percent(pool.fullRatio()),
+                cluster.usable().replicas()));
     printer.line("raw:      " + space(cluster.space()));
     TierReportFormatter.summary(cluster.nodes())
         .ifPresent(line -> printer.line("fast:     " + line));
@@ -135,7 +138,7 @@ final class ClusterStatusFormatter {
             .formatted(
                 HumanFormat.bytes(space.allocatedBytes()), HumanFormat.bytes(space.validBytes()))
         + unlessZero(space.promisedBytes(), ", %s promised to thick volumes")
-        + ", %s on disk, %s reserved for repair"
+        + ", %s on disk, %s of headroom for repair"
             .formatted(
                 HumanFormat.bytes(space.usedBytes()), HumanFormat.bytes(space.reserveBytes()))
         + unlessZero(space.failedBytes(), ", %s failed");

@@ -23,9 +23,9 @@ final class ForecastFormatter {
           Column.text("SYSTEM", ForecastView::system),
           Column.text("OBJECT", ForecastView::object),
           Column.text(
-              "FULL", view -> targetLabel(view) + (view.isAverted() ? " (auto-extends)" : "")),
-          Column.number("USED", view -> ByteSize.format(view.usedBytes())),
-          Column.number("LIMIT", view -> ByteSize.format(view.sizeBytes())),
+              "RESOURCE", view -> targetLabel(view) + (view.isAverted() ? " (auto-extends)" : "")),
+          Column.number("ALLOCATED", view -> ByteSize.format(view.usedBytes())),
+          Column.number("CAPACITY", view -> ByteSize.format(view.sizeBytes())),
           Column.number("PER DAY", view -> signed(view.growthBytesPerDay())),
           Column.text("EARLY", view -> day(view.fullFrom())),
           Column.text("LIKELY", view -> day(view.fullAt())),

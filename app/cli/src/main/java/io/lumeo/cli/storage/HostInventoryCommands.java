@@ -13,6 +13,7 @@ import io.lumeo.service.inventory.UsageRow;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,9 +41,15 @@ final class HostInventoryCommands {
   private static final List<Column<UsageRow>> USAGE =
       List.of(
           Column.text("NAME", UsageRow::name),
-          Column.number("SIZE", line -> size(line.data())),
-          Column.number("USED", line -> used(line.data())),
-          Column.number("DATA%", line -> percent(line.data())),
+          Column.number("CAPACITY", line -> size(line, PoolSpace::capacityBytes)),
+          Column.number("USED", line -> size(line, PoolSpace::usedBytes)),
+          Column.number(
+              "FULL%",
+              line ->
+                  spaceOf(line)
+                      .map(space ->
+                          percent(new SpaceUsage(space.capacityBytes(), space.allocatedBytes())))
+                      .orElse(null)),
           Column.number("META%", line -> percent(line.metadata())),
           Column.text("HEALTH", line -> JsonRecordMapper.enumName(line.health().state())),
           Column.text("UUID", UsageRow::uuid).ifWide());
@@ -111,9 +119,10 @@ final class HostInventoryCommands {
     return List.of(
         Column.text("POOL", inventory::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
-        Column.number("SIZE", pool -> ByteSize.format(pool.data().sizeBytes())),
-        Column.number("FREE", pool -> ByteSize.format(pool.dataFreeBytes())),
-        Column.number("DATA%", pool -> percent(pool.data())),
+        Column.number(
+            "CAPACITY", pool -> ByteSize.format(PoolSpace.of(inventory, pool).capacityBytes())),
+        Column.number("FREE", pool -> ByteSize.format(PoolSpace.of(inventory, pool).freeBytes())),
+        Column.number("FULL%", pool -> percent(pool.dataCapacity())),
         Column.number("META%", pool -> percent(pool.metadata())),
         Column.text("GROWS AT", pool -> selfExtension(pool)),
         Column.text(
@@ -234,11 +243,13 @@ final class HostInventoryCommands {
         .list(new InventoryService(session.context(options)).usage(name), USAGE);
   }
 
-  private static @Nullable String size(@Nullable SpaceUsage usage) {
-    return usage == null ? null : ByteSize.format(usage.sizeBytes());
+  private static @Nullable String size(UsageRow line, ToLongFunction<PoolSpace> bytes) {
+    return spaceOf(line).map(space -> ByteSize.format(bytes.applyAsLong(space))).orElse(null);
   }
 
-  private static @Nullable String used(@Nullable SpaceUsage usage) {
-    return usage == null ? null : ByteSize.format(usage.usedBytes());
+  /// The capacity of a volume is its size, and that of a classic snapshot is its store.
+  private static Optional<PoolSpace> spaceOf(UsageRow line) {
+    return Optional.ofNullable(line.space())
+        .or(() -> Optional.ofNullable(line.data()).map(data -> PoolSpace.of(data, 0)));
   }
 }

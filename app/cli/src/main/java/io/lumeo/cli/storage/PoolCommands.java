@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,29 +39,18 @@ import picocli.CommandLine.Parameters;
 final class PoolCommands {
   private static final String POOL = "[SYSTEM:]POOL; optional if there is only one pool.";
 
-  private static final List<Column<PoolRow>> COLUMNS =
-      List.of(
-          Column.text("NAME", PoolRow::address),
-          Column.text("STATE", PoolRow::status),
-          Column.number("SIZE", row -> ByteSize.format(row.dataSizeBytes())),
-          Column.number("USED", row -> ByteSize.format(row.dataUsedBytes())),
-          Column.number("DATA%", row -> percent(row.dataUsedBytes(), row.dataSizeBytes())),
-          Column.number("META%", row -> percent(row.metadataUsedBytes(), row.metadataSizeBytes())),
-          Column.number("VOLUMES", PoolRow::volumeCount),
-          Column.number("SNAPSHOTS", PoolRow::snapshotCount),
-          Column.number("TRASH", PoolRow::trashCount),
-          Column.number(
-              "PROVISIONED", row -> String.format(Locale.ROOT, "%.2fx", row.overProvisioning())),
-          Column.text("KIND", PoolRow::kind).ifWide(),
-          Column.text("UUID", PoolRow::uuid).ifWide());
-
   private final CliSession session;
 
   PoolCommands(CliSession session) {
     this.session = session;
   }
 
-  @Command(name = "list", description = "List the pools of all systems, with their usage.")
+  @Command(
+      name = "list",
+      description = {
+        "List the pools of all systems, with their usage.",
+        "CAPACITY is the data that a pool can hold: USED + RESERVED + FREE. RESERVED is set aside for thick volumes or thin pools, and still empty. PROVISIONED is the total size of the volumes, which may exceed the capacity of a thin pool. Replicas are not counted."
+      })
   void list(
       @Mixin StorageSystemOptions options,
       @Parameters(
@@ -86,7 +76,11 @@ final class PoolCommands {
           @Nullable StorageAddress address)
       throws IOException {
     var inventory = new InventoryService(session.context(options));
-    session.printer(options).show(inventory.pool(StorageCommandRegistry.orDefault(address)));
+    session
+        .printer(options)
+        .show(
+            inventory.pool(
+                StorageCommandRegistry.orDefault(address), options.output().isHumanReadable()));
   }
 
   @Command(
@@ -254,19 +248,31 @@ final class PoolCommands {
             .clearErrors(StorageCommandRegistry.orDefault(address)));
   }
 
-  /// The table's columns. Usable space comes before the sizes if it differs from them.
+  /// The table's columns. Reserved space appears if a pool has some.
   private static List<Column<PoolRow>> columns(List<PoolRow> rows) {
-    var columns = new ArrayList<>(COLUMNS);
-    if (rows.stream().anyMatch(row -> row.usableFreeBytes() != null)) {
-      columns.add(
-          2,
-          Column.number(
-              "USABLE FREE",
-              row ->
-                  ByteSize.format(
-                      Objects.requireNonNullElse(row.usableFreeBytes(), row.dataFreeBytes()))));
-    }
-    return columns;
+    var reserved = size("RESERVED", row -> row.space().reservedBytes());
+    return List.of(
+        Column.text("NAME", PoolRow::address),
+        Column.text("STATE", PoolRow::status),
+        size("CAPACITY", row -> row.space().capacityBytes()),
+        size("USED", row -> row.space().usedBytes()),
+        rows.stream().anyMatch(row -> row.space().reservedBytes() > 0)
+            ? reserved
+            : reserved.ifWide(),
+        size("FREE", row -> row.space().freeBytes()),
+        Column.number(
+            "FULL%", row -> percent(row.space().allocatedBytes(), row.space().capacityBytes())),
+        Column.number("META%", row -> percent(row.metadataUsedBytes(), row.metadataSizeBytes())),
+        Column.number("VOLUMES", PoolRow::volumeCount),
+        Column.number("SNAPSHOTS", PoolRow::snapshotCount),
+        Column.number("TRASH", PoolRow::trashCount),
+        size("PROVISIONED", PoolRow::provisionedBytes),
+        Column.text("KIND", PoolRow::kind).ifWide(),
+        Column.text("UUID", PoolRow::uuid).ifWide());
+  }
+
+  private static Column<PoolRow> size(String title, ToLongFunction<PoolRow> bytes) {
+    return Column.number(title, row -> ByteSize.format(bytes.applyAsLong(row)));
   }
 
   private static @Nullable String percent(@Nullable Long part, @Nullable Long whole) {

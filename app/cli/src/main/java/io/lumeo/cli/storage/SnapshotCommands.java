@@ -102,9 +102,8 @@ final class SnapshotCommands {
   @Command(
       name = "list",
       description = {
-        "List the snapshots of all systems, or of one volume.",
-        "The FREES column shows the space that permanent deletion would free. The COUNTED"
-            + " column shows when that value was calculated."
+        "List the snapshots of all systems, or of one volume, oldest first.",
+        "USED is the space that holds its data. EXCLUSIVE is the space that permanent deletion would free; an old count shows its age, and --exact counts again. Replicas are not counted."
       })
   void list(
       @Mixin VolumeListOptions options,

@@ -14,7 +14,7 @@ import java.util.Optional;
 record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter printer) {
   void print() {
     printer.line(
-        "%s has a size of %s, holds about %s, and uses %s: %s unique and %s shared."
+        "%s has a size of %s, uses about %s, and takes %s of raw space: %s exclusive and %s shared."
             .formatted(
                 volume.name(),
                 HumanFormat.bytes(volume.sizeBytes()),
@@ -22,9 +22,7 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
                 HumanFormat.bytes(volume.uniqueBytes() + volume.sharedBytes()),
                 HumanFormat.bytes(volume.uniqueBytes()),
                 HumanFormat.bytes(volume.sharedBytes())));
-    printer.line(
-        "The size and the amount of data count each byte once; all other values include"
-            + " every replica.");
+    printer.line("Raw space and all values below include every replica.");
     if (volume.debtBytes() > 0) {
       printer.line(
           ("%s of the volume could not be reserved, so writes may find no space; free or"
@@ -56,7 +54,7 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
         List.of(
             Column.text("IF THIS DISK FAILS", loss -> loss.node() + "/" + loss.disk()),
             Column.number("EXTENTS THERE", DiskLossImpact::extents),
-            Column.number("CAPACITY LEFT", loss -> HumanFormat.bytes(loss.remainingBytes())),
+            Column.number("RAW SIZE LEFT", loss -> HumanFormat.bytes(loss.remainingBytes())),
             Column.text("THEN", SpaceExplanationFormatter::consequence)));
   }
 

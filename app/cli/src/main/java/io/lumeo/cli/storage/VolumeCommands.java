@@ -155,9 +155,8 @@ final class VolumeCommands {
       name = "list",
       description = {
         "List the volumes and clones of all systems.",
-        "SNAPSHOTS is the space that deleting all snapshots of the volume would free.",
-        "The FREES column shows the space that permanent deletion would free. The COUNTED"
-            + " column shows when that value was calculated."
+        "USED is the space that holds its data. EXCLUSIVE is the space that permanent deletion would free; an old count shows its age, and --exact counts again. Replicas are not counted.",
+        "RESERVED is set aside for a thick volume, and still empty. SNAPSHOT SPACE is the space that deleting all snapshots of the volume would free."
       })
   void list(
       @Mixin VolumeListOptions options,

@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Prints volumes and snapshots, with what deleting each would free.
 final class VolumeListPrinter {
-  /// The index of the column that follows `FREES`.
-  private static final int AFTER_FREES = 5;
-
   private final CliSession session;
   private final StorageSystemOptions options;
 
@@ -64,18 +61,18 @@ final class VolumeListPrinter {
               .formatted(listed.snapshotCount(), PlanFormatter.command(arguments));
       printer.document(rows, () -> printer.line(line));
     } else {
+      boolean hasSnapshots =
+          rows.stream()
+              .anyMatch(row ->
+                  isVolume(row)
+                      && (listed.snapshotCount() > 0
+                          || Objects.requireNonNullElse(row.space().snapshotsBytes(), 0L) > 0));
       var columns =
-          new ArrayList<>(
-              columns(
-                  Column.text("CREATED", row -> seconds(row.createdAt())),
-                  Column.text("TAGS", row -> String.join(",", tagsAndHolders(row)))));
-      if (rows.stream()
-          .anyMatch(row ->
-              isVolume(row)
-                  && (listed.snapshotCount() > 0
-                      || Objects.requireNonNullElse(row.snapshotsBytes(), 0L) > 0))) {
-        columns.add(AFTER_FREES, Column.number("SNAPSHOTS", this::snapshotSpace));
-      }
+          columns(
+              rows,
+              hasSnapshots,
+              Column.text("CREATED", row -> seconds(row.createdAt())),
+              Column.text("TAGS", row -> String.join(",", tagsAndHolders(row))));
       if (rows.stream().anyMatch(row -> !row.mountPoints().isEmpty())) {
         columns.add(Column.number("FS USE", VolumeListPrinter::fileSystemUse));
         columns.add(Column.text("MOUNTED ON", VolumeListPrinter::mount));
@@ -89,9 +86,7 @@ final class VolumeListPrinter {
   }
 
   private @Nullable String snapshotSpace(VolumeListRow row) {
-    return isVolume(row) && row.snapshotsBytes() == null && row.countedAt() != null
-        ? "unknown"
-        : size(row.snapshotsBytes());
+    return isVolume(row) ? counted(row.space().snapshotsBytes(), row.countedAt()) : null;
   }
 
   /// Rounds up, as `df` does.
@@ -119,13 +114,14 @@ final class VolumeListPrinter {
   }
 
   void printTrash(@Nullable StorageAddress address, boolean exact) throws IOException {
+    var rows = list(address, exact, VolumeNameResolver::isTrashed).volumes().rows();
     var columns =
         columns(
+            rows,
+            false,
             Column.text("UNTIL", VolumeListRow::until),
             Column.text("IN THE TRASH AS", VolumeListRow::name).ifWide());
-    session
-        .printer(options)
-        .list(list(address, exact, VolumeNameResolver::isTrashed).volumes().rows(), columns);
+    session.printer(options).list(rows, columns);
   }
 
   /// Prints the details of one volume, with freshly measured space usage.
@@ -138,35 +134,47 @@ final class VolumeListPrinter {
   }
 
   private List<Column<VolumeListRow>> columns(
-      Column<VolumeListRow> time, Column<VolumeListRow> last) {
-    return List.of(
-        Column.text("NAME", VolumeListRow::address),
-        Column.text("KIND", VolumeListRow::kind),
-        Column.number("SIZE", row -> size(row.sizeBytes())),
-        Column.number("MAPPED", row -> size(row.mappedBytes())),
-        Column.number("FREES", row -> size(row.exclusiveBytes())),
-        Column.text("COUNTED", row -> age(row.countedAt())),
-        Column.text("ORIGIN", VolumeListRow::origin),
-        time,
-        last,
-        Column.<VolumeListRow>text("PROPERTIES", row -> row.properties().toString()).ifWide(),
-        Column.text("BACKED UP", VolumeListRow::backedUpAt).ifWide(),
-        Column.text("EXTERNAL ORIGIN", VolumeListRow::externalOrigin).ifWide(),
-        Column.text("UUID", VolumeListRow::uuid).ifWide());
+      List<VolumeListRow> rows,
+      boolean hasSnapshots,
+      Column<VolumeListRow> time,
+      Column<VolumeListRow> last) {
+    var reserved =
+        Column.<VolumeListRow>number("RESERVED", row -> size(row.space().reservedBytes()));
+    var snapshots = Column.number("SNAPSHOT SPACE", this::snapshotSpace);
+    return new ArrayList<>(
+        List.of(
+            Column.text("NAME", VolumeListRow::address),
+            Column.text("KIND", VolumeListRow::kind),
+            Column.number("SIZE", row -> size(row.sizeBytes())),
+            Column.number("USED", row -> size(row.space().usedBytes())),
+            rows.stream().anyMatch(row -> row.space().reservedBytes() > 0)
+                ? reserved
+                : reserved.ifWide(),
+            Column.number(
+                "EXCLUSIVE", row -> counted(row.space().exclusiveBytes(), row.countedAt())),
+            hasSnapshots ? snapshots : snapshots.ifWide(),
+            Column.text("ORIGIN", VolumeListRow::origin),
+            time,
+            last,
+            Column.<VolumeListRow>text("PROPERTIES", row -> row.properties().toString()).ifWide(),
+            Column.text("BACKED UP", VolumeListRow::backedUpAt).ifWide(),
+            Column.text("EXTERNAL ORIGIN", VolumeListRow::externalOrigin).ifWide(),
+            Column.text("UUID", VolumeListRow::uuid).ifWide()));
   }
 
-  private String age(@Nullable Instant countedAt) {
-    if (countedAt == null) {
-      return "never";
+  /// Formats a size that takes time to count, with its age unless it is current.
+  private String counted(@Nullable Long bytes, @Nullable Instant countedAt) {
+    if (bytes == null || countedAt == null) {
+      return "unknown";
     }
-    if (!countedAt.isBefore(now)) {
-      return "now";
-    }
-    long minutes = ChronoUnit.MINUTES.between(countedAt, now);
-    return minutes > 0
-        ? ages.computeIfAbsent(
-            minutes, _ -> HumanFormat.duration(Duration.ofMinutes(minutes)) + " ago")
-        : "<1 min ago";
+    var size = sizes.computeIfAbsent(bytes, ByteSize::format);
+    return countedAt.isBefore(now) ? size + " (" + age(countedAt) + " ago)" : size;
+  }
+
+  private String age(Instant countedAt) {
+    return ages.computeIfAbsent(
+        ChronoUnit.MINUTES.between(countedAt, now),
+        minutes -> minutes > 0 ? HumanFormat.duration(Duration.ofMinutes(minutes)) : "<1 min");
   }
 
   private List<String> shown(List<String> tags) {

@@ -267,7 +267,7 @@ record CsiControllerService(CsiDriver driver) {
 
   /// The total size of the volumes that a pool can still take; 0 if it is full.
   private long availableBytes(Pool pool, double overcommit) throws IOException {
-    var space = pool.usableSpace();
+    var space = pool.dataCapacity();
     long provisioned =
         driver.storage.list().stream()
             .filter(volume -> volume.pool().equals(pool.uuid()) && !volume.isSnapshot())

@@ -25,7 +25,7 @@ import io.lumeo.service.server.MonitoringService.TimeSeriesView;
 import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -76,10 +76,12 @@ record ForecastEndpoints(
   ///
   /// @param status the worst status of any alert or system
   /// @param problems the problems that require action, worst first
+  /// @param space of all systems; `capacity` has the same values
   /// @param earliestFull the resource that fills first, if any
   public record Overview(
       DisplayedHealthStatus status,
       List<OverviewProblem> problems,
+      PoolSpace space,
       CapacitySummary capacity,
       @Nullable ForecastView earliestFull,
       String version) {}
@@ -165,9 +167,10 @@ record ForecastEndpoints(
             .thenComparing(OverviewProblem::since)
             .thenComparing(OverviewProblem::title));
 
+    var space = PoolSpace.of(inventories);
     return ApiResponse.ok(
         new Overview(
-            status, problems, capacity(inventories), earliest(forecasts(call, null)), version));
+            status, problems, space, capacity(space), earliest(forecasts(call, null)), version));
   }
 
   private static OverviewProblem unreachable(StorageSystemView view, Instant now) {
@@ -182,28 +185,9 @@ record ForecastEndpoints(
         null);
   }
 
-  /// Space that a thin pool takes from its volume group counts as used only where it contains data.
-  private static CapacitySummary capacity(List<Inventory> inventories) {
-    long size = Inventory.totalSizeBytes(inventories);
-    long allocated = 0;
-    long used = 0;
-    for (var inventory : inventories) {
-
-      for (var pool : inventory.rootPools()) {
-        allocated += pool.usableSpace().usedBytes();
-        used += pool.usableSpace().usedBytes() - emptyBytes(inventory, pool);
-      }
-    }
-    return new CapacitySummary(size, used, allocated - used, size - allocated);
-  }
-
-  private static long emptyBytes(Inventory inventory, Pool group) {
-    var inPools =
-        inventory.pools().stream()
-            .filter(pool -> group.uuid().equals(pool.parent()))
-            .mapToLong(pool -> pool.data().freeBytes())
-            .sum();
-    return Math.min(group.data().usedBytes(), inPools);
+  private static CapacitySummary capacity(PoolSpace space) {
+    return new CapacitySummary(
+        space.capacityBytes(), space.usedBytes(), space.reservedBytes(), space.freeBytes());
   }
 
   private static @Nullable ForecastView earliest(List<ForecastView> forecasts) {

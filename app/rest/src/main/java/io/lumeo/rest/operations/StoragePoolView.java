@@ -6,6 +6,7 @@ import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.health.HealthStatus;
@@ -26,10 +27,11 @@ import org.jspecify.annotations.Nullable;
 /// @param kind the system's term: `volume-group`, `thin-pool`, `lumeo-pool`
 /// @param thin whether space is allocated on write, which allows over-provisioning
 /// @param pool the parent volume group's name, or null
+/// @param space its space as commands, reports and metrics show it; `thresholds` apply to it
+/// @param replicas the number that `space` assumes; null unless the other sizes are raw
 /// @param usable in bytes of client data; null unless the other sizes include replicas and
 ///   reserves, or the disk under the pool or auto-extend changes its capacity
-/// @param capacityBytes the size to which `thresholds` apply: `sizeBytes`, corrected for the disk
-///   under the pool and for auto-extend
+/// @param capacityBytes `sizeBytes`, corrected for the disk under the pool and for auto-extend
 /// @param metadataCapacityBytes the same for the metadata
 /// @param metadataSizeBytes null if there is no metadata
 /// @param unitBytes the allocation unit
@@ -49,6 +51,8 @@ public record StoragePoolView(
     String kind,
     boolean thin,
     @Nullable String pool,
+    PoolSpace space,
+    @Nullable Integer replicas,
     @Nullable SpaceUsage usable,
     long sizeBytes,
     long usedBytes,
@@ -76,6 +80,7 @@ public record StoragePoolView(
       Inventory inventory, Pool pool, HealthOverview statuses, RemedyCommandTarget commands) {
     var metadata = pool.metadata();
     var metadataCapacity = pool.metadataCapacity();
+    var usable = pool.usable();
     var contents = inventory.contents(pool);
     return new StoragePoolView(
         pool.name(),
@@ -86,16 +91,18 @@ public record StoragePoolView(
         pool.parent() == null
             ? null
             : inventory.pool(pool.parent()).map(Pool::name).orElse(pool.parent()),
-        pool.usableSpaceIfDifferent(),
+        PoolSpace.of(inventory, pool),
+        usable == null ? null : Integer.valueOf(usable.replicas()),
+        pool.dataCapacityIfDifferent(),
         pool.data().sizeBytes(),
         pool.data().usedBytes(),
-        pool.dataCapacity().sizeBytes(),
+        (usable == null ? pool.dataCapacity() : pool.data()).sizeBytes(),
         metadataCapacity == null ? null : Long.valueOf(metadataCapacity.sizeBytes()),
         metadata == null ? null : Long.valueOf(metadata.sizeBytes()),
         metadata == null ? null : Long.valueOf(metadata.usedBytes()),
         pool.unitBytes(),
         contents.virtualBytes().longValue(),
-        contents.provisionedBytes().longValue(),
+        contents.limitedProvisionedBytes(),
         pool.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
         pool.health().state(),
         commands.reasonOf(pool.health()),

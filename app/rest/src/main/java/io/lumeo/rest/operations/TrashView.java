@@ -1,10 +1,12 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeSpace;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.stream.Stream;
@@ -16,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// @param originalName its name before deletion
 /// @param pool its pool's name
 /// @param until when it may be purged; null if unknown
-/// @param exclusiveBytes the space that purging it alone would free, as last computed; or null
+/// @param exclusiveBytes the space that purging it alone would free, as last computed and in a
+///   cluster raw; or null
 /// @param countedAt when that was computed, or null
 public record TrashView(
     String name,
@@ -25,6 +28,7 @@ public record TrashView(
     Volume.Kind kind,
     String pool,
     long sizeBytes,
+    VolumeSpace space,
     @Nullable Instant until,
     @Nullable Long exclusiveBytes,
     @Nullable Instant countedAt) {
@@ -42,6 +46,7 @@ public record TrashView(
         volume.kind(),
         inventory.pool(volume.pool()).map(Pool::name).orElse(volume.pool()),
         volume.sizeBytes(),
+        ExclusiveSizeCache.spaceOf(inventory, volume, counted),
         VolumeTags.trashedUntilIn(volume.tags()).orElse(null),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt());

@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.DisplayedHealthStatus;
@@ -13,6 +14,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeSpace;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -27,11 +29,13 @@ import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot of any system. Its JSON has the fields of all groups in one object.
 ///
+/// @param space its space as commands, reports and metrics show it
 /// @param tags excludes Lumeo's reserved tags
 /// @param properties those that differ from their defaults
 public record VolumeView(
     @Flatten Identity identity,
-    @Flatten Space space,
+    @Flatten Sizes sizes,
+    VolumeSpace space,
     @Flatten Lineage lineage,
     List<String> tags,
     @JsonFields(PropertyForms.Shown.class) PropertyValues properties,
@@ -71,7 +75,8 @@ public record VolumeView(
     }
   }
 
-  /// The size of a volume, and the space that it uses.
+  /// The size of a volume, and its space as its system reports it. In a cluster, `exclusiveBytes`
+  /// and `snapshotsBytes` are raw.
   ///
   /// @param usedBytes null if the system does not report it
   /// @param storeSizeBytes the store size of a classic snapshot; otherwise null
@@ -79,15 +84,15 @@ public record VolumeView(
   /// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
   ///   the trash; null for a snapshot, or if unknown
   /// @param countedAt when those were computed, or null
-  public record Space(
+  public record Sizes(
       long sizeBytes,
       @Nullable Long usedBytes,
       @Nullable Long storeSizeBytes,
       @Nullable Long exclusiveBytes,
       @Nullable Long snapshotsBytes,
       @Nullable Instant countedAt) {
-    static Space of(Volume volume, @Nullable Count counted) {
-      return new Space(
+    static Sizes of(Volume volume, @Nullable Count counted) {
+      return new Sizes(
           volume.sizeBytes(),
           used(volume.data()),
           volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? size(volume.data()) : null,
@@ -253,7 +258,8 @@ public record VolumeView(
     return volume ->
         new VolumeView(
             Identity.of(volume, names),
-            Space.of(volume, counts.get(volume.uuid())),
+            Sizes.of(volume, counts.get(volume.uuid())),
+            ExclusiveSizeCache.spaceOf(inventory, volume, counts.get(volume.uuid())),
             Lineage.of(volume, names),
             volume.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
             volume.properties(),

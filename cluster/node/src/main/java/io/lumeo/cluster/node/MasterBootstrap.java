@@ -236,7 +236,8 @@ final class MasterBootstrap implements NodeHealthReporter {
     var space = state.space();
     metrics.gauge("capacity_bytes", "Total capacity of all healthy disks.", space.validBytes());
     metrics.gauge("allocated_bytes", "Capacity allocated to volumes.", space.allocatedBytes());
-    metrics.gauge("reserve_bytes", "Capacity reserved for repair.", space.reserveBytes());
+    metrics.gauge(
+        "reserve_bytes", "Raw space that is kept as headroom for repair.", space.reserveBytes());
     var bytes = new TreeMap<String, Double>();
     var ratios = new TreeMap<String, Double>();
     for (var volume : master.volumesInPerformanceTier()) {

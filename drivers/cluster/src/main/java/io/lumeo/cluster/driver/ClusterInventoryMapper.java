@@ -76,9 +76,9 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
         isStale);
   }
 
-  /// Returns the pool usage. Reserved space counts as used.
+  /// Returns the pool usage.
   UsageSample usage() {
-    return new UsageSample(status.uuid(), data(), null, ClusterHealthCheck.of(status).health());
+    return UsageSample.of(pool(0));
   }
 
   private SpaceUsage data() {
@@ -108,7 +108,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
                 StorageCapability.CROSS_POOL_SNAPSHOTS,
                 StorageCapability.IO_LIMITS,
                 StorageCapability.NODES))
-        .withUsable(ClusterUsableSpace.of(status).usage());
+        .withUsable(ClusterUsableSpace.ofPool(status));
   }
 
   private Volume volume(VolumeInfo volume, NbdExportNameResolver exports) {

@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.ReplicatedSpace;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
@@ -31,8 +31,15 @@ public record ClusterUsableSpace(long sizeBytes, long freeBytes, int replicas) {
         replicas);
   }
 
-  SpaceUsage usage() {
-    return new SpaceUsage(sizeBytes, sizeBytes - freeBytes);
+  /// Returns the space of the cluster's pool. Its allocated space is reserved in the same
+  /// proportion as the raw space.
+  static ReplicatedSpace ofPool(ClusterStatus status) {
+    var usable = of(status);
+    long allocated = usable.sizeBytes - usable.freeBytes;
+    long rawAllocated = status.space().allocatedBytes() + status.space().promisedBytes();
+    double written = Math.min(1, (double) status.space().usedBytes() / Math.max(1, rawAllocated));
+    return new ReplicatedSpace(
+        usable.sizeBytes, allocated, allocated - Math.round(allocated * written), usable.replicas);
   }
 
   /// A datanode holds at most one replica of a byte. So however large the k largest are, the others

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemView;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// @param notes information that does not affect health
 /// @param leader the current leader, or null
 /// @param repairBytesPerSecond the repair bandwidth limit per target datanode; 0 for no limit
+/// @param poolSpace the same as in the list of pools
+/// @param space the raw space
 public record ClusterView(
     String uuid,
     boolean stale,
@@ -28,6 +31,7 @@ public record ClusterView(
     long term,
     boolean rebalancing,
     long repairBytesPerSecond,
+    PoolSpace poolSpace,
     ClusterUsableSpace usable,
     ClusterStatus.SpaceUsage space,
     RepairSummary healing,
@@ -61,6 +65,7 @@ public record ClusterView(
         status.masters().term(),
         healing.rebalancing(),
         healing.bytesPerSecond(),
+        ClusterUsableSpace.ofPool(status).space(),
         ClusterUsableSpace.of(status),
         status.space(),
         new RepairSummary(

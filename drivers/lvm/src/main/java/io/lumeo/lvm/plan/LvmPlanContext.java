@@ -110,13 +110,18 @@ public record LvmPlanContext(
     long free = freeExtents(devices);
     long groupFree = Math.min(free, freeExtents(List.of()) - reserve);
     if (extents > groupFree) {
+      var needed =
+          groupFree == free
+              ? formatSize(extents) + " is needed"
+              : "%s is needed: %s for this change, and %s of headroom for pool metadata"
+                  .formatted(
+                      formatSize(extents + reserve), formatSize(extents), formatSize(reserve));
       throw new OutOfSpace(
-          "%s has %s free%s, but %s is needed; add a device of at least %s to the volume group"
+          "%s has %s free, but %s; add a device of at least %s to the volume group"
               .formatted(
                   groupName(),
-                  formatSize(free),
-                  reserve == 0 ? "" : " (%s of it reserved)".formatted(formatSize(reserve)),
-                  formatSize(extents),
+                  formatSize(groupFree == free ? free : groupFree + reserve),
+                  needed,
                   formatSize(extents - groupFree)),
           (extents - groupFree) * extentBytes());
     }

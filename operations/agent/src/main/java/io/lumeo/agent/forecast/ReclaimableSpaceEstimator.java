@@ -74,7 +74,8 @@ record ReclaimableSpaceEstimator(
       return volume.data() == null ? 0 : volume.data().sizeBytes();
     }
     var space = spaces.get(volume.uuid());
-    return space == null ? 0 : isOldest ? space.oldestFirstBytes() : space.uniqueBytes();
+    long rawBytes = space == null ? 0 : isOldest ? space.oldestFirstBytes() : space.uniqueBytes();
+    return rawBytes / inventory.replicasOf(volume);
   }
 
   /// The snapshots that draw from a pool, by the volume they are of, oldest first.

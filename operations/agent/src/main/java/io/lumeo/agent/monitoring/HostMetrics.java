@@ -49,7 +49,8 @@ final class HostMetrics {
 
   /// The metrics of the alerts that say that a pool fills.
   private static final Set<String> RELIEVED =
-      Set.of(Metric.THIN_POOL_DATA_USED_BYTES.id(), Metric.THIN_POOL_TIME_TO_FULL_SECONDS.id());
+      Set.of(
+          Metric.THIN_POOL_DATA_ALLOCATED_BYTES.id(), Metric.THIN_POOL_TIME_TO_FULL_SECONDS.id());
 
   private final Inventory inventory;
   private final Instant now;

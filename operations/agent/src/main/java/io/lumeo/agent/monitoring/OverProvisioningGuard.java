@@ -13,14 +13,12 @@ import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.ToIntFunction;
 
 /// Checks new and growing thin volumes against the over-provisioning limits.
 ///
@@ -51,8 +49,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
               Optional.of(
                   new Provision(
                       inventory.dataPool(create.pool()).map(Pool::uuid).orElse(create.pool()),
-                      create.sizeBytes(),
-                      traits -> traits.replicasFor(create.properties())));
+                      create.sizeBytes()));
           case Change.CreateClone clone ->
               inventory.volume(clone.source()).map(it -> Provision.of(it, it.sizeBytes()));
           case Change.ExtendVolume to ->
@@ -68,9 +65,9 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
   }
 
   /// The provisioned space that a change adds to a pool.
-  private record Provision(String pool, long bytes, ToIntFunction<PoolTraits> replicas) {
+  private record Provision(String pool, long bytes) {
     static Provision of(Volume like, long bytes) {
-      return new Provision(like.dataPool(), bytes, traits -> traits.replicasOf(like));
+      return new Provision(like.dataPool(), bytes);
     }
   }
 
@@ -84,7 +81,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
     var admission =
         OverProvisioningRatio.of(inventory, pool.get(), terms.reachableBytes(inventory, pool.get()))
             .admit(
-                promise.bytes() * promise.replicas().applyAsInt(pool.get().traits()),
+                promise.bytes(),
                 pool.get().dataCapacity().freeBytes(),
                 dayGrowthBytes(inventory.system(), pool.get(), now),
                 limits.provisionedPercent() / 100.0,

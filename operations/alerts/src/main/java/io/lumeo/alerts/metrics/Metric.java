@@ -15,21 +15,26 @@ public enum Metric {
   COMPONENT_FAILED("component", "1 for each component of the server that has failed or is stuck."),
   UNFINISHED_PLANS("host", "Number of interrupted changes."),
   PROBLEM("host code object", "A problem found by a health check: 1 if minor, otherwise 2."),
-  VG_SIZE_BYTES("host vg", "Size of the volume group."),
-  VG_FREE_BYTES("host vg", "Unallocated space in the volume group."),
+  VG_SIZE_BYTES("host vg", "Capacity of the volume group."),
+  VG_FREE_BYTES("host vg", "Free space of the volume group: neither used nor reserved."),
   VG_MISSING_PVS("host vg", "Number of missing devices in the volume group."),
   VG_EXTENSION_STEP_BYTES(
       "host vg",
       "Free space needed for the largest upcoming extension in the volume group, including"
-          + " the reserve (space that must stay free)."),
+          + " the headroom that must stay free."),
   THIN_POOL_INFO(Type.INFO, "host vg pool uuid kind", "The pool's identity."),
-  THIN_POOL_DATA_SIZE_BYTES("host vg pool", "Size of the pool's data."),
-  THIN_POOL_DATA_USED_BYTES("host vg pool", "The pool's data in use."),
+  THIN_POOL_DATA_SIZE_BYTES("host vg pool", "Current data size of the pool, without replicas."),
+  THIN_POOL_DATA_USED_BYTES("host vg pool", "Used space: it holds data. Without replicas."),
+  THIN_POOL_DATA_RESERVED_BYTES(
+      "host vg pool",
+      "Reserved space: set aside for thick volumes and still empty. Without replicas."),
+  THIN_POOL_DATA_ALLOCATED_BYTES(
+      "host vg pool", "Used plus reserved space. The rest of the capacity is free."),
   THIN_POOL_METADATA_SIZE_BYTES("host vg pool", "Size of the pool's metadata."),
   THIN_POOL_METADATA_USED_BYTES("host vg pool", "The pool's metadata in use."),
   THIN_POOL_DATA_CAPACITY_BYTES(
       "host vg pool",
-      "Data that the pool can hold, counting the disk under it and its own growth."),
+      "Capacity: the data that the pool can hold, counting the disk under it and its own growth. Without replicas."),
   THIN_POOL_METADATA_CAPACITY_BYTES(
       "host vg pool",
       "Metadata that the pool can hold, counting the disk under it and its own growth."),
@@ -44,7 +49,8 @@ public enum Metric {
       "host vg pool", "Projected metadata usage when the pool's data is full at its current size."),
   THIN_POOL_CHUNK_SIZE_BYTES("host vg pool", "Allocation unit of the pool."),
   THIN_POOL_VIRTUAL_BYTES(
-      "host vg pool scope", "Total size of the pool's volumes. Scope 'all' includes snapshots."),
+      "host vg pool scope",
+      "Provisioned space: the total size of the pool's volumes. Scope 'all' includes snapshots."),
   THIN_POOL_STATE("host vg pool state", "1 for the state the pool is in, 0 for the others."),
   THIN_POOL_AUTOEXTEND_MISCONFIGURED(
       "host vg pool",
@@ -61,7 +67,9 @@ public enum Metric {
   LV_INFO(
       Type.INFO, "host vg pool lv uuid kind origin", "Identifies the volume through its labels."),
   LV_SIZE_BYTES("host vg pool lv", "Size of the volume."),
-  LV_MAPPED_BYTES("host vg pool lv", "Mapped space of a thin volume, including shared blocks."),
+  LV_MAPPED_BYTES(
+      "host vg pool lv",
+      "Used space of a thin or cluster volume, including shared blocks. Without replicas."),
   LV_BACKUP_TIMESTAMP_SECONDS(
       "host vg pool lv",
       "Time of the snapshot in the volume's last good backup; 0 if it has none."),

@@ -10,6 +10,7 @@ import io.lumeo.problem.Severity;
 import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -262,16 +263,18 @@ public final class StorageMetrics {
 
   private void thinPool(Pool pool) {
     var labels = labels(inventory, pool);
-    var data = pool.data();
+    var space = PoolSpace.of(inventory, pool);
     var metadata = pool.metadata();
     addSample(
         Metric.THIN_POOL_INFO,
         with(labels, "uuid", pool.uuid(), "kind", pool.traits().label().replace('-', '_')),
         1);
-    addSample(Metric.THIN_POOL_DATA_SIZE_BYTES, labels, data.sizeBytes());
+    addSample(Metric.THIN_POOL_DATA_SIZE_BYTES, labels, pool.dataSizeBytes());
+    addSample(Metric.THIN_POOL_DATA_USED_BYTES, labels, space.usedBytes());
+    addSample(Metric.THIN_POOL_DATA_RESERVED_BYTES, labels, space.reservedBytes());
     samples.add(
-        Metric.THIN_POOL_DATA_USED_BYTES
-            .of(labels, (double) data.usedBytes())
+        Metric.THIN_POOL_DATA_ALLOCATED_BYTES
+            .of(labels, (double) space.allocatedBytes())
             .withSubject(subject)
             .because(pool.diskLimitedFile().map(BackingFile::describeDisk).orElse("")));
     capacity(pool, labels);
@@ -392,8 +395,7 @@ public final class StorageMetrics {
     }
 
     var data = volume.data();
-    if (data != null
-        && (volume.kind() == Volume.Kind.THIN || volume.kind() == Volume.Kind.THIN_SNAPSHOT)) {
+    if (data != null && volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
       addSample(Metric.LV_MAPPED_BYTES, labels, data.usedBytes());
     }
   }

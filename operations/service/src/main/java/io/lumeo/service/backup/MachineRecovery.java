@@ -217,7 +217,7 @@ final class MachineRecovery {
     long neededBytes = plan.neededBytes(volume -> !restored.containsKey(volume.name()));
     long freeBytes =
         plan.pool().isPresent()
-            ? plan.pool().get().usableSpace().freeBytes()
+            ? plan.pool().get().dataCapacity().freeBytes()
             : NewPoolValidator.freeBytes(
                 StorageAddress.directoryOf(target.system()).orElseThrow(), plan.poolSpec());
     var total =

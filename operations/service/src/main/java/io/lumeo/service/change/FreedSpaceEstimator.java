@@ -26,8 +26,8 @@ public final class FreedSpaceEstimator {
         changes.stream()
             .flatMap(change -> deleted(change).flatMap(inventory::volume).stream())
             .filter(Volume::isSnapshot)
-            .map(Volume::uuid)
-            .collect(Collectors.toSet());
+            .distinct()
+            .toList();
     if (snapshots.size() != changes.size()) {
       return Optional.empty();
     }
@@ -39,11 +39,13 @@ public final class FreedSpaceEstimator {
             : "deleting " + what;
     var unknown = "the space that %s would free is unknown: ".formatted(action);
     try (var progress = context.progress(ProgressActivity.STEPS)) {
-      var bytes = system.space().freedBytes(Map.of("deleted", snapshots), progress).get("deleted");
+      var uuids = snapshots.stream().map(Volume::uuid).collect(Collectors.toSet());
+      int replicas = inventory.replicasOf(snapshots.getFirst());
+      var bytes = system.space().freedBytes(Map.of("deleted", uuids), progress).get("deleted");
       return Optional.of(
           bytes == null
               ? unknown + "this system cannot measure it"
-              : "%s would free %s".formatted(action, HumanFormat.bytes(bytes)));
+              : "%s would free %s".formatted(action, HumanFormat.bytes(bytes / replicas)));
     } catch (StorageException failure) {
       // A pool that is too full to be measured needs the deletion most.
       return Optional.of(unknown + failure.getMessage());

@@ -80,21 +80,23 @@ public record InventoryService(ServiceContext context) {
   }
 
   /// The properties of a pool as JSON values, including those that only its driver has.
-  public Map<String, @Nullable Object> pool(StorageAddress address) throws IOException {
+  ///
+  /// @param isForPeople whether to state each size once, in the terms of the glossary
+  public Map<String, @Nullable Object> pool(StorageAddress address, boolean isForPeople)
+      throws IOException {
     return read(
         address,
         InventoryScope.POOLS,
         (target, names) -> {
           var pool = PoolService.find(names, address.path(), _ -> true);
-          var all =
-              new LinkedHashMap<String, @Nullable Object>(
-                  JsonRecordMapper.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
-          if (pool.usableSpaceIfDifferent() == null) {
+          var row = PoolRow.of(names, pool, target.usageLevel(pool));
+          var all = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(row));
+          if (pool.dataCapacityIfDifferent() == null) {
             all.remove("usableSizeBytes");
             all.remove("usableFreeBytes");
           }
           target.reader().monitoring().details(pool.uuid()).forEach(all::putIfAbsent);
-          return all;
+          return isForPeople ? SpaceFieldFormatter.ofPool(all, pool, row) : all;
         });
   }
 
@@ -116,9 +118,11 @@ public record InventoryService(ServiceContext context) {
   /// The usage on the default system, of one pool or volume or of all.
   public List<UsageRow> usage(@Nullable String name) throws IOException {
     var system = context.observer().locate("").reader();
-    var found = system.inventory();
+    var outline = system.inventory();
+    var samples = system.monitoring().usage();
+    var found = outline.withUsage(samples);
     var lines = new ArrayList<UsageRow>();
-    for (var sample : system.monitoring().usage()) {
+    for (var sample : samples) {
       var line = UsageRow.of(found, sample);
       if (name == null || name.equals(line.name()) || name.equals(line.uuid())) {
         lines.add(line);

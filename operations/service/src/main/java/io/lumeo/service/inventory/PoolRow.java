@@ -2,6 +2,7 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.Objects;
@@ -13,10 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// @param kind the system's term for the pool
 /// @param state the health reported by the system
 /// @param status the health, or `warning` or `critical` if usage is worse
+/// @param provisionedBytes the total size of its volumes, without snapshots
 /// @param usableSizeBytes in bytes of client data, like `usableFreeBytes`; null unless the other
 ///   sizes are raw, or the disk under the pool or auto-extend changes its capacity
 /// @param volumeCount excludes the trash, like `snapshotCount`
-/// @param overProvisioning the total size of its volumes divided by its own size
+/// @param overProvisioning the total size of its volumes and snapshots divided by `dataSizeBytes`
 
 public record PoolRow(
     String name,
@@ -35,13 +37,15 @@ public record PoolRow(
     long snapshotCount,
     long trashCount,
     double overProvisioning,
-    String uuid) {
+    String uuid,
+    PoolSpace space,
+    long provisionedBytes) {
 
   /// @param usageLevel as [io.lumeo.service.ObservedSystem#usageLevel]
   static PoolRow of(VolumeNameResolver names, Pool pool, @Nullable String usageLevel) {
     var contents = names.inventory().contents(pool);
     var data = pool.data();
-    var usable = pool.usableSpaceIfDifferent();
+    var usable = pool.dataCapacityIfDifferent();
     var metadata = pool.metadata();
     return new PoolRow(
         pool.name(),
@@ -60,6 +64,8 @@ public record PoolRow(
         contents.snapshotCount(),
         contents.trashCount(),
         contents.virtualBytes().doubleValue() / Math.max(1, data.sizeBytes()),
-        pool.uuid());
+        pool.uuid(),
+        PoolSpace.of(names.inventory(), pool),
+        contents.limitedProvisionedBytes());
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.service.inventory;
 import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.VolumeSpace;
 import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// @param kind `volume`, `clone` or `snapshot`; for a copy also `incomplete` or `diverged`
 /// @param address the address that commands accept
 /// @param mappedBytes mapped data, shared or not; null if unknown
-/// @param exclusiveBytes the space that deleting it would free; null if never computed
+/// @param exclusiveBytes the space that deleting it would free, in a cluster raw like
+///   `snapshotsBytes`; null if never computed
 /// @param countedAt when the exclusive space was computed
 /// @param origin the name of its origin
 /// @param properties those that differ from their defaults
@@ -49,4 +51,5 @@ public record VolumeListRow(
     @Nullable Long fileSystemSizeBytes,
     @Nullable Long fileSystemUsedBytes,
     @Nullable Long snapshotsBytes,
+    VolumeSpace space,
     @OmitIfNull @Nullable List<String> holders) {}

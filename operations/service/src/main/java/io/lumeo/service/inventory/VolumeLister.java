@@ -30,16 +30,19 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Lists and describes volumes and snapshots, with the space that deleting each would free. For one
@@ -76,11 +79,11 @@ public final class VolumeLister {
   public record VolumeListResult(
       InventoryListing<SystemVolumes> systems, long snapshotCount, Instant takenAt) {
 
-    /// The volumes of all systems as rows.
+    /// The rows of all systems. Each has its volumes first, then its snapshots from old to new.
     public InventoryListing<VolumeListRow> volumes() {
       var rows =
           systems.rows().stream()
-              .flatMap(one -> rows(one.names(), one.volumes(), one.counts()).stream());
+              .flatMap(one -> rows(one.names(), inListOrder(one.volumes()), one.counts()).stream());
       return new InventoryListing<>(rows.toList(), systems.hasPool());
     }
   }
@@ -158,7 +161,7 @@ public final class VolumeLister {
 
   /// The properties of one volume as JSON values, with its space counted now.
   ///
-  /// @param isForPeople whether to format the tags and properties for display
+  /// @param isForPeople whether to format the space, tags and properties for display
   public Map<String, @Nullable Object> show(VolumeLookup ref, boolean isForPeople)
       throws IOException {
     return new InventoryService(context)
@@ -216,6 +219,18 @@ public final class VolumeLister {
     return InventoryScope.of(path).to(InventoryScope.Depth.SNAPSHOTS);
   }
 
+  /// Creation times can be equal: LVM and Ceph record only seconds.
+  private static List<Volume> inListOrder(List<Volume> volumes) {
+    var byAge =
+        Comparator.comparing(
+                (Volume one) -> Objects.requireNonNullElse(one.createdAt(), Instant.MIN))
+            .thenComparing(one -> Objects.requireNonNullElse(one.attributes().sequence(), 0L));
+    return Stream.concat(
+            volumes.stream().filter(one -> !one.isSnapshot()),
+            volumes.stream().filter(Volume::isSnapshot).sorted(byAge))
+        .toList();
+  }
+
   private static List<VolumeListRow> rows(
       VolumeNameResolver names, List<Volume> volumes, Map<String, Count> counts) {
 
@@ -244,7 +259,7 @@ public final class VolumeLister {
       if (origin != null && origin.isSnapshot() && snapshots.getOrDefault(origin.name(), 0) > 1) {
         from = names.address(origin).path();
       }
-      rows.add(row(volume, address, from, counts.get(volume.uuid())));
+      rows.add(row(names.inventory(), volume, address, from, counts.get(volume.uuid())));
     }
     return rows;
   }
@@ -274,7 +289,7 @@ public final class VolumeLister {
       case READ_ONLY -> "is read-only: " + pool.health().reason();
       case INVALID, FAILED -> "has failed: " + pool.health().reason();
       case OK, UNKNOWN, WARNING, DEGRADED -> {
-        if (!pool.isThin() || pool.usableSpace().ratio() < 1) {
+        if (!pool.isThin() || pool.dataCapacity().ratio() < 1) {
           yield null;
         }
         yield pool.usable() == null ? full : "is full: new data cannot be fully replicated";
@@ -338,7 +353,7 @@ public final class VolumeLister {
     Long shared = mapped == null || exclusive == null ? null : Math.max(0, mapped - exclusive);
     fields.put("sharedBytes", details.getOrDefault("sharedBytes", shared));
     details.forEach(fields::putIfAbsent);
-    return fields;
+    return isForPeople ? SpaceFieldFormatter.ofVolume(fields, row.space()) : fields;
   }
 
   private static Predicate<Volume> within(VolumeNameResolver names, String path)
@@ -465,7 +480,11 @@ public final class VolumeLister {
   }
 
   private static VolumeListRow row(
-      Volume volume, String address, @Nullable String origin, @Nullable Count count) {
+      Inventory inventory,
+      Volume volume,
+      String address,
+      @Nullable String origin,
+      @Nullable Count count) {
     var data = volume.data();
     var fileSystem = volume.fileSystem();
     var usage = fileSystem == null ? null : fileSystem.usage();
@@ -493,6 +512,7 @@ public final class VolumeLister {
         usage == null ? null : usage.sizeBytes(),
         usage == null ? null : usage.usedBytes(),
         count == null ? null : count.snapshotsBytes(),
+        ExclusiveSizeCache.spaceOf(inventory, volume, count),
         volume.holders().isEmpty()
             ? null
             : volume.holders().stream().map(VolumeHolder::describe).toList());
