@@ -115,8 +115,8 @@ class CommandsTest {
         .isEqualTo("volume 'v' of 1 GiB created\n");
     fill("v", 3);
     assertThat(ok("volume", "list").out())
-        .startsWith("NAME  KIND     SIZE   MAPPED    FREES  COUNTED  ORIGIN  CREATED")
-        .contains("v     volume  1 GiB  192 KiB  192 KiB  now      -       20");
+        .startsWith("NAME  KIND     SIZE     USED  EXCLUSIVE  ORIGIN  CREATED")
+        .contains("v     volume  1 GiB  192 KiB    192 KiB  -       20");
     assertThat(ok("volume", "resize", "v", "+1G").out())
         .startsWith("volume 'v' resized to 2 GiB\nan ext4 or XFS file system on it grows");
     assertThat(ok("volume", "show", "v").out())
@@ -258,7 +258,7 @@ class CommandsTest {
         .matches(
             "0 131072 thin-pool 0 \\d+/4096 0/1024 - rw discard_passdown queue_if_no_space -"
                 + " 1024\n");
-    assertThat(ok("pool", "list").out()).contains("pool  ok     64 MiB   0 B    0.0");
+    assertThat(ok("pool", "list").out()).contains("pool  ok       64 MiB   0 B  64 MiB    0.0");
     ok("pool", "extend", "--data", "+64M", "--metadata=32M");
     ok(
         "pool",
@@ -385,7 +385,7 @@ class CommandsTest {
     assertThat(hints.getFirst()).isEqualTo("volume 'v' moved to the trash");
     assertThat(json("volume", "list")).isEqualTo(List.of());
     assertThat(ok("trash", "list").out())
-        .containsPattern("\nv +volume +1 GiB +128 KiB +128 KiB +now");
+        .containsPattern("\nv +volume +1 GiB +128 KiB +128 KiB +-");
     fails(3, "in the trash; restore it first", lumeo.run("volume", "show", "v"));
     ok("volume", "create", "v", "1M");
     fails(11, "rename the existing one first", pasted(hints.get(1), null));
@@ -883,6 +883,15 @@ class CommandsTest {
   }
 
   @Test
+  void snapshotsAreListedFromOldToNew() {
+    ok("volume", "create", "v", "1G");
+    var names = List.of("s9", "s10", "monday", "friday");
+    names.forEach(name -> ok("snapshot", "create", "v", name));
+
+    assertThat(ok("snapshot", "list").out()).containsSubsequence(names);
+  }
+
+  @Test
   void wideTablesHaveMoreColumns() {
     ok("volume", "create", "v", "1G", "--quota", "5M");
     assertThat(ok("volume", "list").out()).doesNotContain("PROPERTIES", "UUID");
@@ -897,7 +906,7 @@ class CommandsTest {
     ok("volume", "create", "v", "1G", "--tag", "a", "--tag", "b");
     var lines = ok("volume", "list", "-o", "csv").out().lines().toList();
     var volume = (Map<?, ?>) ((List<?>) json("volume", "list")).getFirst();
-    assertThat(lines.getFirst().split(",", -1))
+    assertThat(lines.getFirst().replaceAll("(,space\\.\\w+)+", ",space").split(",", -1))
         .containsExactly(volume.keySet().toArray(String[]::new));
     assertThat(lines.get(1)).startsWith("v,volume,").contains(",1073741824,", ",\"a,b,");
     assertThat(lines).hasSize(2);

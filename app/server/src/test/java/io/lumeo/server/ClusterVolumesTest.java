@@ -72,9 +72,9 @@ class ClusterVolumesTest {
     assertThat(cluster.lumeo("volume show db"))
         .containsPattern("replicas: +2")
         .containsPattern("thick: +yes")
-        .containsPattern("exclusive: +1 GiB");
+        .containsPattern("exclusive: +512 MiB");
     assertThat(cluster.lumeo("volume list"))
-        .containsPattern("db +volume +512 MiB +0 B +1 GiB +now");
+        .containsPattern("db +volume +512 MiB +0 B +512 MiB +512 MiB +-");
     assertThat(cluster.lumeo("cluster extents db").lines().skip(1))
         .hasSize(2)
         .allSatisfy(line -> assertThat(line).contains("thick", "512 MiB", "datanode-3"));

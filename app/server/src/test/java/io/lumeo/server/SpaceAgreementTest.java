@@ -103,16 +103,16 @@ class SpaceAgreementTest {
 
   private void checkSystems(ApiClient api) throws Exception {
     var total = new HashMap<String, Long>();
-    var tables = lumeo("pool list --output wide");
-    var report = lumeo("report");
+    var report = lumeo("report").replace("\\", ""); // Markdown escapes
     for (var system : SYSTEMS) {
       var section = report.substring(report.indexOf("### " + system));
+      var table = lumeo("pool list %s: --output wide".formatted(system));
       var listed = items("pool list %s: --output json".formatted(system));
       for (var pool : api.list("/systems/%s/pools".formatted(system))) {
         var space = space(pool);
         var row = withUuid(listed, pool);
         assertThat(row.get("space")).as("%s", row).isEqualTo(space);
-        checkPool(space, line(tables, pool.get("uuid") + "$"), line(section, rowOf(pool)));
+        checkPool(space, line(table, pool.get("uuid") + "$"), line(section, rowOf(pool)));
         checkMetrics(api.metrics(), system, pool, space);
         if (pool.get("pool") == null) {
           PARTS.forEach(part -> total.merge(part, bytes(space, part), Long::sum));
@@ -162,9 +162,11 @@ class SpaceAgreementTest {
   }
 
   private void checkVolumes(ApiClient api, String system) throws Exception {
-    var listed = new ArrayList<>(items("volume list %s: --all --exact -o json".formatted(system)));
-    listed.addAll(items("trash list %s: --exact -o json".formatted(system)));
-    var table = lumeo("volume list %s: --all --exact -o wide".formatted(system));
+    // The simulated host has no thin_ls.
+    var options = system + (system.equals("lvm") ? ":" : ": --exact");
+    var listed = new ArrayList<>(items("volume list %s --all -o json".formatted(options)));
+    listed.addAll(items("trash list %s -o json".formatted(options)));
+    var table = lumeo("volume list %s --all -o wide".formatted(options));
     for (var kind : List.of("volumes", "snapshots", "trash")) {
       for (var volume : api.list("/systems/%s/%s".formatted(system, kind))) {
         var space = space(volume);
@@ -209,7 +211,7 @@ class SpaceAgreementTest {
     var shape = new LocalCluster.ClusterTopology(1, 3, 1, LocalCluster.randomLoopback());
     var layout = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     try (var files = Files.walk(directory.resolve("c"))) {
-      for (var file : files.filter(it -> it.toString().endsWith(".yaml")).toList()) {
+      for (var file : files.filter(it -> it.toString().endsWith(".json")).toList()) {
         Files.writeString(file, Files.readString(file).replace("32G", "3G"));
       }
     }

@@ -158,7 +158,7 @@ class LvmCommandsTest {
     lumeo.ok("volume delete vg/old --yes --keep-for 1d");
     assertThat(lumeo.ok("trash list"))
         .contains("UNTIL")
-        .containsPattern("vg/old +volume +40 MiB +- +40 MiB +now +- +2026-03-02T12:00:00Z");
+        .containsPattern("vg/old +volume +40 MiB +40 MiB +40 MiB +- +2026-03-02T12:00:00Z");
     lumeo.ok("trash restore vg/old");
     assertThat(host.named("old").name()).isEqualTo("old");
 

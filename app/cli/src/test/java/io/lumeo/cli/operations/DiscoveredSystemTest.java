@@ -51,7 +51,8 @@ class DiscoveredSystemTest {
 
     @Override
     public StorageSystem open(
-        String name, Map<String, String> options, Path state, InstantSource clock) {
+        String name, Map<String, String> options, Path state, InstantSource clock)
+        throws StorageException {
       return new ForwardingStorageSystem(new FakeDriver().open(name, options, state, clock)) {
         @Override
         public Inventory inventory(InventoryScope scope) throws StorageException {

@@ -104,7 +104,7 @@ class ForecastCommandTest {
   void eachThingThatFillsHasItsLineAndTheFirstIsNamed() {
     assertThat(lumeo.ok("forecast"))
         .containsPattern(
-            "SYSTEM +OBJECT +FULL +USED +LIMIT +PER DAY +EARLY +LIKELY +LATE +CONFIDENCE")
+            "SYSTEM +OBJECT +RESOURCE +ALLOCATED +CAPACITY +PER DAY +EARLY +LIKELY +LATE +CONFIDENCE")
         .containsPattern(
             "here +vg/pool +data +400 MiB +800 MiB +\\+(9.9\\d*|10) MiB +2026-04-\\d\\d"
                 + " +2026-04-1\\d")

@@ -117,21 +117,21 @@ class ListCommandsTest {
 
   @Test
   void reclaimableSpaceOfALargePoolIsComputedOnDemandAndShownWithAge() {
-    assertThat(lumeo.ok("volume list")).containsPattern("photos .* 192 KiB +64 KiB +64 KiB +now");
+    assertThat(lumeo.ok("volume list")).containsPattern("photos .* 192 KiB +64 KiB +64 KiB +- ");
     lumeo.ok("volume create empty 1M");
     for (int i = 0; i < 200; i++) {
       lumeo.ok("snapshot create empty s" + i);
     }
     assertThat(lumeo.ok("volume list"))
-        .containsPattern("photos +volume +1 GiB +192 KiB +- +- +never");
+        .containsPattern("photos +volume +1 GiB +192 KiB +unknown +unknown ");
     assertThat(lumeo.ok("volume list photos --exact"))
-        .containsPattern("192 KiB +64 KiB +64 KiB +now");
+        .containsPattern("192 KiB +64 KiB +64 KiB +- ");
     lumeo.now = lumeo.now.plusSeconds(20);
     assertThat(lumeo.ok("volume list"))
-        .containsPattern("photos .* 192 KiB +64 KiB +64 KiB +<1 min ago");
+        .containsPattern("photos .* 192 KiB +64 KiB \\(<1 min ago\\) +64 KiB \\(<1 min ago\\)");
     lumeo.now = lumeo.now.plus(Duration.ofHours(3));
     assertThat(lumeo.ok("volume list"))
-        .containsPattern("photos .* 192 KiB +64 KiB +64 KiB +3 h ago");
+        .containsPattern("photos .* 192 KiB +64 KiB \\(3 h ago\\) +64 KiB \\(3 h ago\\)");
   }
 
   @Test

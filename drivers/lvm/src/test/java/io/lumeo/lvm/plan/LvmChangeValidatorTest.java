@@ -363,7 +363,7 @@ class LvmChangeValidatorTest {
     guard(
         "aStoreThatDoesNotFitIsNotMade",
         OutOfSpace.class,
-        "of it reserved",
+        "for this change, and",
         h -> snapshot(h.thick("a", 1900), new StoreSize.OfOrigin(50)));
     guard(
         "aThickVolumeIsNotCloned",
@@ -595,7 +595,7 @@ class LvmChangeValidatorTest {
     guard(
         "aPoolIsNotExtendedIntoTheReserve",
         OutOfSpace.class,
-        "of it reserved",
+        "for this change, and",
         h -> new Change.ExtendPoolData(h.pool("p", 1850).uuid, 1950 * 4 * MIB));
     guard(
         "aVolumeIsNoPool",

@@ -281,7 +281,7 @@ class LvmSnapshotsIT {
         .isNotEmpty();
     assertThatThrownBy(() -> careful.plan(new Change.ExtendPoolData(pool, 4 * (extents + 1) * MIB)))
         .isInstanceOf(OutOfSpace.class)
-        .hasMessageContaining("120 MiB of it reserved")
+        .hasMessageContaining("120 MiB of headroom")
         .hasMessageContaining("at least 4 MiB");
   }
 
