@@ -13,14 +13,6 @@ import { DESK, NIGHT, PAGES, PHONE, Visit, test } from './visit.ts';
 const pictures = process.env['LUMEO_PICTURES'];
 const PICTURED = new Set(['overview', 'volume', 'snapshots', 'pool', 'policy']);
 
-/** Says another name in place of one: a directory of a test is none that people would have. */
-function call([one = '', another = '']: string[]): void {
-  const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-  for (let text = texts.nextNode(); text; text = texts.nextNode()) {
-    text.nodeValue = text.nodeValue?.replaceAll(one, another) ?? null;
-  }
-}
-
 /** At night a page has other colors, and nothing else; on a phone it has the same. Contrast is the slowest rule. */
 const LOOKS: { where: string; look: Look; rules: axe.RunOptions }[] = [
   { where: 'at a desk', look: DESK, rules: {} },
@@ -40,8 +32,7 @@ test('every page can be read and used by everybody', async ({ browser }) => {
       if (pictures && (look === DESK ? PICTURED.has(name) : name === 'overview')) {
         mkdirSync(pictures, { recursive: true });
         const suffix = look === DESK ? '' : look === NIGHT ? '-dark' : '-phone';
-        await visit.page.evaluate(call, [process.env['LUMEO_DIR'] ?? '', '/srv/lumeo']);
-        await visit.page.screenshot({ path: `${pictures}/${name}${suffix}.png` });
+        await visit.photograph(`${pictures}/${name}${suffix}.png`);
       }
     }
     await visit.look(DESK);

@@ -220,6 +220,17 @@ export class Visit {
       .map(({ text }) => text);
   }
 
+  /** Takes a screenshot for the manual, with a plausible directory in place of the test's. */
+  async photograph(path: string): Promise<void> {
+    await this.page.evaluate((directory) => {
+      const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+      for (let text = texts.nextNode(); text; text = texts.nextNode()) {
+        text.nodeValue = text.nodeValue?.replaceAll(directory, '/srv/lumeo') ?? null;
+      }
+    }, process.env['LUMEO_DIR'] ?? '');
+    await this.page.screenshot({ path });
+  }
+
   /** By how much the page is wider than its window. */
   async overhang(): Promise<number> {
     return this.page.evaluate(() => Math.max(0, document.documentElement.scrollWidth - innerWidth));

@@ -53,8 +53,8 @@ export const en = {
   space: {
     freeOf: (capacity: string, full: string): string => `free of ${capacity} · ${full} full`,
     used: (size: string): string => `${size} used`,
-    usedOf: (size: string): string => `used of ${size}`,
-    usedAndReserved: (reserved: string, size: string): string => `used and ${reserved} reserved, of ${size}`,
+    usedOf: (size: string): string => `used · size ${size}`,
+    usedAndReserved: (reserved: string, size: string): string => `used and ${reserved} reserved · size ${size}`,
     reservedAbout: 'Reserved space is set aside for thick volumes or thin pools, and is still empty.',
     exclusiveAbout: 'Exclusive space is what permanent deletion would free.',
     replicas: (replicas: number): string => `Each byte counts once, at a replica count of ${replicas}, on the datanodes that are in service.`,
@@ -382,7 +382,7 @@ export const en = {
   },
 
   volumes: {
-    about: 'Virtual disks. They take space only as they are written.',
+    about: 'Virtual disks. Thin ones take space only as they are written.',
     create: 'New volume',
     sizeHint: 'Virtual size, such as 10 GiB or 1.5T',
     tagsHint: 'Labels for searching and for selecting volumes in policies',
@@ -595,7 +595,7 @@ export const en = {
     noneNext: 'Serve a directory as a pool, or add systems to the configuration.',
     metadata: 'Metadata',
     block: 'Data block',
-    metadataAbout: 'Records where each block is stored',
+    metadataAbout: 'The map of the pool’s blocks',
     promised: 'Provisioned',
     promisedAbout: 'The total size of its volumes. It may exceed the capacity.',
     raw: 'Raw space',
@@ -639,7 +639,7 @@ export const en = {
     link: (name: string): string => `Cluster: ${name}`,
     stale: 'Possibly out of date',
     staleAbout: 'The master that responded could not confirm that it is the leader.',
-    allocatedOf: (size: string, whole: string): string => `${size} of ${whole} allocated, over all replicas`,
+    allocatedOf: (size: string, whole: string): string => `${size} of ${whole} allocated (raw)`,
     disk: (name: string, held: string, size: string): string => `${name} holds ${held} of ${size}`,
     asyncWal: 'Async WAL: a power cut may lose the last seconds of flushed writes.',
     failedDisk: (name: string, why: string): string => `${name} has failed: ${why}`,

@@ -378,7 +378,7 @@ export const zh: Messages = {
   },
 
   volumes: {
-    about: '虚拟磁盘，写入数据时才占用空间。',
+    about: '虚拟磁盘。精简卷写入数据时才占用空间。',
     create: '新建卷',
     sizeHint: '使用者看到的大小：10 GiB、1.5T',
     tagsHint: '自定义的词，用于查找以及在策略中选择',
@@ -589,7 +589,7 @@ export const zh: Messages = {
     noneNext: '将一个文件夹作为存储池提供服务，或在配置中写明哪些主机有存储池。',
     metadata: '元数据',
     block: '数据块',
-    metadataAbout: '记录每个数据块的位置',
+    metadataAbout: '存储池的数据块映射',
     promised: '置备总量',
     promisedAbout: '所有卷的大小之和，可以超过容量。',
     raw: '裸空间',
@@ -633,7 +633,7 @@ export const zh: Messages = {
     link: (name: string): string => `集群：${name}`,
     stale: '信息可能已过时',
     staleAbout: '它来自一个无法确认自己是领导者的主节点。',
-    allocatedOf: (size: string, whole: string): string => `已分配 ${size}，共 ${whole}（含所有副本）`,
+    allocatedOf: (size: string, whole: string): string => `已分配 ${size}，共 ${whole}（裸空间）`,
     disk: (name: string, held: string, size: string): string => `${name} 存有 ${held}，共 ${size}`,
     asyncWal: '异步 WAL：断电可能丢失最后几秒已刷新的写入。',
     failedDisk: (name: string, why: string): string => `${name} 已故障：${why}`,

@@ -74,16 +74,20 @@ export function SpaceExplanation({ volume }: Of) {
 
 /** Shows the effect of a dialog's action on the pool. */
 export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][] }) {
+  const { t } = useMessages();
   const { data, reload } = useExplanation(volume);
   useEffect(() => void reload(), [reload]); // the page's cached data may be stale
   const effects = data?.effects.filter(({ action }) => actions.includes(action));
   return (
     effects && (
-      <ul className="lines">
-        {effects.map((effect) => (
-          <EffectLine key={effect.action} effect={effect} />
-        ))}
-      </ul>
+      <div>
+        <h3 className="target">{t.costs.effects}</h3>
+        <ul className="lines">
+          {effects.map((effect) => (
+            <EffectLine key={effect.action} effect={effect} />
+          ))}
+        </ul>
+      </div>
     )
   );
 }

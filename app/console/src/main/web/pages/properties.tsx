@@ -31,14 +31,16 @@ export function PropertiesSection({ name, path }: Of) {
   return (
     properties.length > 0 && (
       <Section title={t.properties.title}>
-        <Facts>
-          {properties.map((each) => (
-            <Fact key={each.name} name={each.name}>
-              <span>{each.text || t.none}</span>
-              <p className="hint">{`${describe(each.definition)} · ${t.properties.sources[each.source]}${each.rule ? t.marks.aside(each.rule) : ''}`}</p>
-            </Fact>
-          ))}
-        </Facts>
+        <div className="properties">
+          <Facts>
+            {properties.map((each) => (
+              <Fact key={each.name} name={each.name}>
+                <span>{each.text || t.none}</span>
+                <p className="hint">{`${describe(each.definition)} · ${t.properties.sources[each.source]}${each.rule ? t.marks.aside(each.rule) : ''}`}</p>
+              </Fact>
+            ))}
+          </Facts>
+        </div>
         {settable.length > 0 && (
           <Opener label={t.properties.change} dialog={(onClose) => <SetProperties name={name} path={path} current={settable} onClose={onClose} />} />
         )}

@@ -63,7 +63,7 @@ function UserLine({ user }: { user: User }) {
   return (
     <Line title={name} about={remarks.filter(Boolean).join(' · ')}>
       <span>
-        {t.settings.lastSeen} <Time at={user.lastSeenAt} none={t.never} />
+        {t.settings.lastSeen}{t.marks.colon}<Time at={user.lastSeenAt} none={t.never} />
       </span>
       {provider === null && <Opener label={t.change} of={name} dialog={(onClose) => <UserDialog user={user} onClose={onClose} />} />}
       {name !== session.user && (

@@ -145,7 +145,7 @@ function Space({ volume, others }: Of & { others: number }) {
       <p className="figure">
         {bytes(usedBytes)} <span>{reservedBytes > 0 ? t.space.usedAndReserved(bytes(reservedBytes), bytes(volume.sizeBytes)) : t.space.usedOf(bytes(volume.sizeBytes))}</span>
       </p>
-      {exclusiveBytes !== null && sharedBytes !== null && (exclusiveBytes > 0 || sharedBytes > 0) && (
+      {exclusiveBytes !== null && sharedBytes !== null && sharedBytes > 0 && (
         <Bar
           label={t.volumes.space}
           whole={exclusiveBytes + sharedBytes}

@@ -96,7 +96,7 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     isSnapshots && { key: 'origin', title: t.origin, show: (each) => each.origin ?? '–', by: (each) => each.origin ?? '', isExtra: true },
     !isPart && { key: 'pool', title: t.pool, show: whereOf, by: whereOf, isExtra: true },
     isSnapshots && { key: 'created', title: t.created, show: (each) => <Time at={each.createdAt} />, by: (each) => each.createdAt ?? '', isExtra: true },
-    isSnapshots && { key: 'policy', title: t.keeping.policy, show: (each) => each.policy, by: (each) => each.policy ?? '', isExtra: true },
+    volumes.some((each) => each.policy) && { key: 'policy', title: t.keeping.policy, show: (each) => each.policy, by: (each) => each.policy ?? '', isExtra: true },
     !isSnapshots && {
       key: 'backup',
       title: t.volumes.lastBackup,

@@ -31,7 +31,7 @@ test('the page tells of a stopped datanode, and its button begins and ends maint
   await node.getByText('Down', { exact: true }).waitFor();
   expect(await visit.barriers()).toEqual([]);
   if (pictures) {
-    await page.screenshot({ path: join(pictures, 'cluster.png') });
+    await visit.photograph(join(pictures, 'cluster.png'));
   }
 
   await node.getByRole('button', { name: 'Maintenance' }).click();
@@ -129,7 +129,7 @@ test('a volume says what it costs, and its dialog what deleting it would free', 
 
   await visit.go('/volumes');
   await page.getByRole('link', { name: /db$/ }).click();
-  await page.getByRole('region', { name: 'Space', exact: true }).getByText('0 B used and 1 GiB reserved, of 1 GiB').waitFor();
+  await page.getByRole('region', { name: 'Space', exact: true }).getByText('0 B used and 1 GiB reserved · size 1 GiB').waitFor();
   await page.getByText('Deleting it permanently would free 1 GiB').waitFor();
   await page.getByRole('region', { name: 'Raw space usage' }).getByText('3 GiB over all replicas').waitFor();
   await page.getByRole('button', { name: 'Delete', exact: true }).click();

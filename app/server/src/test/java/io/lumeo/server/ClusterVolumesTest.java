@@ -316,7 +316,7 @@ class ClusterVolumesTest {
     assertThat(clone.eventualBytes()).isEqualTo(3 * (EXTENT - BLOCK));
     assertThat(cluster.lumeo("volume explain db"))
         .contains(
-            "uses 1.5 GiB: 768 MiB unique and 768 MiB shared",
+            "takes 1.5 GiB of raw space: 768 MiB exclusive and 768 MiB shared",
             "include every replica",
             "take a snapshot",
             "A thick clone shares the existing reservation",

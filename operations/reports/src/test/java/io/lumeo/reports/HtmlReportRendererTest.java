@@ -29,7 +29,7 @@ class HtmlReportRendererTest {
     assertThat(HtmlReportRenderer.render(SampleReport.week()))
         .contains("From 2026-03-02 07:00 to 2026-03-09 07:00")
         .contains("2 of 3")
-        .contains("91 GiB of 100 GiB (91 %)")
+        .containsSubsequence("100 GiB", "91 GiB", "0 B", "9 GiB", "91 %")
         .contains("341.3 MiB of 1 GiB (33.3 %)")
         .contains("The system has never responded.")
         .contains("WARNING: Device /dev/sdc")

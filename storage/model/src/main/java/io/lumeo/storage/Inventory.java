@@ -248,7 +248,7 @@ public record Inventory(
     return pools.stream().filter(pool -> pool.parent() == null && !pool.sharesAllSpace()).toList();
   }
 
-  /// The usable space of all pools, counting shared space once.
+  /// The capacity of all pools, counting shared space once.
   public SpaceUsage totalSpace() {
     long used = 0;
     long ownFree = 0;
@@ -264,7 +264,7 @@ public record Inventory(
     return new SpaceUsage(used + ownFree + sharedFree, used);
   }
 
-  /// The usable size of several systems. Pools on one disk count its free space once.
+  /// The capacity of several systems. Pools on one disk count its free space once.
   static long totalSizeBytes(List<Inventory> systems) {
     long total = 0;
     var unclaimedByDisk = new HashMap<String, Long>();

@@ -72,8 +72,8 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
       case THICK_CLONE ->
           Optional.of(
               "A thick clone shares the existing reservation of its origin. It reserves"
-                  + " its own space for each extent on the first write, and uses the space set"
-                  + " aside for repairs if necessary.");
+                  + " its own space for each extent on the first write, and uses the headroom"
+                  + " for repair if necessary.");
       case DELETE ->
           Optional.of(-effect.eventualBytes() - volume.uniqueBytes())
               .filter(bytes -> bytes > 0)

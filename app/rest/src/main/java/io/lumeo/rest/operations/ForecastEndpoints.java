@@ -129,7 +129,7 @@ record ForecastEndpoints(
     }
   }
 
-  /// The total usable space of all systems.
+  /// The total space of all systems.
   ///
   /// @param usedBytes space that contains data
   /// @param reservedBytes space allocated to pools and volumes but still empty

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// @param served whether it is the served pool, which has exports and details
 /// @param problem the poll error or a staleness warning, or null
 /// @param lastSeenAt when it last responded, or null
-/// @param sizeBytes the usable space of its volume groups and standalone pools
+/// @param usedBytes the part of `sizeBytes` that is used or reserved
+/// @param sizeBytes the capacity of its volume groups and standalone pools
 public record StorageSystemView(
     String name,
     String kind,

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// @param problems most severe first
 record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
   private static final String NO_USABLE_SPACE =
-      "no usable space is left, so new data cannot be fully replicated";
+      "no free space is left, so new data cannot be fully replicated";
 
   static ClusterHealthCheck of(ClusterStatus status) {
     var found = new ClusterHealthCheck(status, new ArrayList<>());
@@ -203,7 +203,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
         .withSeverity(isPlanned ? Severity.INFO : Severity.WARNING);
   }
 
-  /// With datanodes of unequal size, this happens while raw usage is below every threshold.
+  /// With datanodes of unequal size, this happens while much raw space is free.
   private boolean lacksUsableSpace() {
     var usable = ClusterUsableSpace.of(status);
     return usable.sizeBytes() > 0 && usable.freeBytes() == 0;
