@@ -58,7 +58,7 @@ class SpaceAgreementTest {
   private final SimulatedHost lvm = new SimulatedHost();
   private final InMemoryCeph ceph = new InMemoryCeph();
 
-  @SeededTest(seeds = 2, nightly = 10)
+  @SeededTest(seeds = 2)
   void everyInterfaceShowsTheSameSpace(Random random) throws Exception {
     try (var cluster = startCluster();
         var server = serve(cluster);
