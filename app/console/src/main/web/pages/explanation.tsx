@@ -5,7 +5,7 @@ import type { Volume } from '../api/model.ts';
 import { difference, outcomeOf } from '../cluster.ts';
 import { bytes, count } from '../format.ts';
 import { Line, Loaded, Section } from '../components/page.tsx';
-import { Bar, State } from '../components/widgets.tsx';
+import { State } from '../components/widgets.tsx';
 import type { Located } from '../storage.ts';
 import { pathOf } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
@@ -35,14 +35,6 @@ export function SpaceExplanation({ volume }: Of) {
             <p className="figure">
               {bytes(uniqueBytes + sharedBytes)} <span>{t.costs.about(bytes(mappedBytes))}</span>
             </p>
-            <Bar
-              label={t.costs.title}
-              whole={uniqueBytes + sharedBytes}
-              shares={[
-                { kind: 'exclusive', label: t.exclusive, value: uniqueBytes },
-                { kind: 'shared', label: t.shared, value: sharedBytes },
-              ]}
-            />
             <ul className="lines">
               {parts.map(({ thin, shared, extents, replicas, heldBytes, costBytes }) => (
                 <Line
@@ -82,16 +74,20 @@ export function SpaceExplanation({ volume }: Of) {
 
 /** Shows the effect of a dialog's action on the pool. */
 export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][] }) {
+  const { t } = useMessages();
   const { data, reload } = useExplanation(volume);
   useEffect(() => void reload(), [reload]); // the page's cached data may be stale
   const effects = data?.effects.filter(({ action }) => actions.includes(action));
   return (
     effects && (
-      <ul className="lines">
-        {effects.map((effect) => (
-          <EffectLine key={effect.action} effect={effect} />
-        ))}
-      </ul>
+      <div>
+        <h3 className="target">{t.costs.effects}</h3>
+        <ul className="lines">
+          {effects.map((effect) => (
+            <EffectLine key={effect.action} effect={effect} />
+          ))}
+        </ul>
+      </div>
     )
   );
 }

@@ -72,9 +72,9 @@ class ClusterVolumesTest {
     assertThat(cluster.lumeo("volume show db"))
         .containsPattern("replicas: +2")
         .containsPattern("thick: +yes")
-        .containsPattern("exclusive: +1 GiB");
+        .containsPattern("exclusive: +512 MiB");
     assertThat(cluster.lumeo("volume list"))
-        .containsPattern("db +volume +512 MiB +0 B +1 GiB +now");
+        .containsPattern("db +volume +512 MiB +0 B +512 MiB +512 MiB +-");
     assertThat(cluster.lumeo("cluster extents db").lines().skip(1))
         .hasSize(2)
         .allSatisfy(line -> assertThat(line).contains("thick", "512 MiB", "datanode-3"));
@@ -316,7 +316,7 @@ class ClusterVolumesTest {
     assertThat(clone.eventualBytes()).isEqualTo(3 * (EXTENT - BLOCK));
     assertThat(cluster.lumeo("volume explain db"))
         .contains(
-            "uses 1.5 GiB: 768 MiB unique and 768 MiB shared",
+            "takes 1.5 GiB of raw space: 768 MiB exclusive and 768 MiB shared",
             "include every replica",
             "take a snapshot",
             "A thick clone shares the existing reservation",

@@ -153,6 +153,12 @@ public record Inventory(
         .flatMap(pool -> pool(Objects.requireNonNullElse(pool.traits().dataPool(), pool.uuid())));
   }
 
+  /// The number of bytes that [SpaceAccounting] counts for each byte of a volume.
+  public int replicasOf(Volume volume) {
+    var pool = pool(volume.pool());
+    return pool.isPresent() && pool.get().usable() != null ? volume.layout().copies() : 1;
+  }
+
   /// The volumes and snapshots whose data is stored in a pool, even if they belong to another.
   public List<Volume> volumesStoredIn(Pool pool) {
     return volumes.stream().filter(volume -> volume.dataPool().equals(pool.uuid())).toList();
@@ -242,24 +248,24 @@ public record Inventory(
     return pools.stream().filter(pool -> pool.parent() == null && !pool.sharesAllSpace()).toList();
   }
 
-  /// The usable space of all pools, counting shared space once.
+  /// The capacity of all pools, counting shared space once.
   public SpaceUsage totalSpace() {
     long used = 0;
     long ownFree = 0;
     long sharedFree = 0;
     for (var pool : rootPools()) {
-      used += pool.usableSpace().usedBytes();
+      used += pool.dataCapacity().usedBytes();
       if (pool.traits().sharing() == PoolTraits.SpaceSharing.FREE_SPACE) {
-        sharedFree = Math.max(sharedFree, pool.usableSpace().freeBytes());
+        sharedFree = Math.max(sharedFree, pool.dataCapacity().freeBytes());
       } else {
-        ownFree += pool.usableSpace().freeBytes();
+        ownFree += pool.dataCapacity().freeBytes();
       }
     }
     return new SpaceUsage(used + ownFree + sharedFree, used);
   }
 
-  /// The usable size of several systems. Pools on one disk count its free space once.
-  public static long totalSizeBytes(List<Inventory> systems) {
+  /// The capacity of several systems. Pools on one disk count its free space once.
+  static long totalSizeBytes(List<Inventory> systems) {
     long total = 0;
     var unclaimedByDisk = new HashMap<String, Long>();
     for (var system : systems) {
