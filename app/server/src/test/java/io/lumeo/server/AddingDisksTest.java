@@ -12,6 +12,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.DatanodeStatus.DiskStatus;
 import io.lumeo.common.json.Json;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -50,6 +51,7 @@ class AddingDisksTest {
   }
 
   @Test
+  @Slow
   void onlyAnEmptyDirectoryIsTakenAndItIsUsedAtOnceAndAfterARestart() throws Exception {
     var empty = Files.createDirectories(directory.resolve("new/lost+found")).getParent();
     refuseWhatIsWrong(Objects.requireNonNull(empty));

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The shared commands and the driver behind them, on a real cluster.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class ClusterVolumesTest {
   private Path directory;
   private ClusterFixture cluster;
@@ -355,7 +356,6 @@ class ClusterVolumesTest {
   }
 
   @Test
-  @Slow
   void snapshotsAreCopiedIncrementallyToPoolAndBack() throws Exception {
     cluster.lumeo("volume create db 1G");
     cluster.write("db", 0, 1);
@@ -416,7 +416,6 @@ class ClusterVolumesTest {
   }
 
   @Test
-  @Slow
   void tenThousandVolumesAreOneInventory() throws Exception {
     var options = ClusterVolumeChange.Options.thin(3);
     cluster.submit(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.testing.RecordCopy;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.volume.ThinVolumeManager.SnapshotRequest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Counts the bytes that a server sends to real commands.
+@Slow
 class CommandCostTest {
   /// In each, `#` stands for the number of the round.
   private static final List<String> COMMANDS =

@@ -29,6 +29,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.thin.PoolMode;
@@ -112,6 +113,7 @@ class LumeoServerTest extends LumeoServerTestBase {
 
   /// Acts as an external process: control over HTTP, data over NBD.
   @Test
+  @Slow
   void snapshotsAreTransferredFromOneServedPoolToAnother(@TempDir Path elsewhere) throws Exception {
     try (var here = start();
         var there = LumeoServer.start(ServerOptions.onFreePorts(elsewhere))) {
@@ -168,6 +170,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
+  @Slow
   void reclaimingDeletedVolumeDoesNotBlockCallers(
       @TempDir(factory = TmpfsTempDirFactory.class) Path dir) throws IOException {
     var blocks = 17_000; // more than one step frees

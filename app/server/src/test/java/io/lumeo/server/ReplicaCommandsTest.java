@@ -3,6 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ class ReplicaCommandsTest {
   Path directory;
 
   @Test
+  @Slow
   void theCommandsInTheStatusResumeWaitingWritesAndTheDoctorRemindsOfThem() throws Exception {
     try (var threads = Executors.newCachedThreadPool();
         var cluster = ClusterFixture.start(directory, 1, 1)) {

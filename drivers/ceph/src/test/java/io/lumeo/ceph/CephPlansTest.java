@@ -37,6 +37,7 @@ import io.lumeo.storage.property.DiscardPolicy;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.storage.property.VolumeSettings;
+import io.lumeo.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -415,6 +416,7 @@ class CephPlansTest {
         "roll back",
         "complete"
       })
+  @Slow
   void anInterruptedPlanIsAtomic(String kind) throws StorageException {
     var directory = state;
     var whole = change(kind);

@@ -253,6 +253,7 @@ class PoolPlanFaultInjectionTest {
 
   @ParameterizedTest
   @MethodSource("scenarios")
+  @Slow
   void rejectedPlanIsRolledBackOrResumable(Scenario scenario) throws Exception {
     atEveryChange(
         scenario,

@@ -17,6 +17,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -196,6 +197,7 @@ class PoolReplicationTest {
   }
 
   @Test
+  @Slow
   void interruptedCopyIsResumed() throws Exception {
     here.write(0, MIB, new Random(1));
     copy(here.snapshot("first"), ProgressMonitor.none());

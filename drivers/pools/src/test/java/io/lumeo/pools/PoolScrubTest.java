@@ -28,6 +28,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SimulatedPowerSupply;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.disk.BadRange;
@@ -334,6 +335,7 @@ class PoolScrubTest {
   }
 
   @Test
+  @Slow
   void powerCutAtAnyPointLeavesTheDamageKnownAndRepairable() throws Exception {
     var change = bytes(512);
     write("v", 9 * BLOCK, change);

@@ -77,6 +77,7 @@ class ManyDevicesTest {
   }
 
   @Test
+  @Slow
   void idleDevicesCostNoMemory() throws IOException {
     long closed = heapBytes();
     try (var pool = open()) {

@@ -23,6 +23,7 @@ import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -53,6 +54,7 @@ class FilesTest {
 
   /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
   @Test
+  @Slow
   void garbageCollectionRemovesExactlyTheUnreferencedData() throws IOException {
     var one = Long.getLong("seed");
     if (one != null) {

@@ -2,6 +2,7 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
 class MigrationModelTest {
   @Test
+  @Slow
   void volumeGuaranteesHoldWhileGuestsMigrate() throws IOException {
     var one = Long.getLong("seed");
     if (one != null) {

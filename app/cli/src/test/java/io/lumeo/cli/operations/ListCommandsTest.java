@@ -13,6 +13,7 @@ import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.state.StateDatabase;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -116,6 +117,7 @@ class ListCommandsTest {
   }
 
   @Test
+  @Slow
   void reclaimableSpaceOfALargePoolIsComputedOnDemandAndShownWithAge() {
     assertThat(lumeo.ok("volume list")).containsPattern("photos .* 192 KiB +64 KiB +64 KiB +- ");
     lumeo.ok("volume create empty 1M");

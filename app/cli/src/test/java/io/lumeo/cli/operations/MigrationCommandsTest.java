@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `lumeo migration` between native pools and on a simulated LVM host.
+@Slow
 class MigrationCommandsTest {
   private static final int MIB = 1 << 20;
 
@@ -248,7 +249,6 @@ class MigrationCommandsTest {
   }
 
   @Test
-  @Slow
   void onLvmAMountedVolumeIsStoppedFirstAndAKilledFinishIsRunAgain() {
     host.pool("second", 100);
     stepwise("migration start here:mail here:vg/second");

@@ -8,6 +8,7 @@ import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyType;
 import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ class PropertyCommandsTest {
   }
 
   @Test
+  @Slow
   void everyVolumePropertyIsSetShownClonedAndRestored() throws IOException {
     var properties = changeable(Property.Scope.VOLUME);
     lumeo.ok("volume set demo:v " + samples(properties));
@@ -62,6 +64,7 @@ class PropertyCommandsTest {
 
   /// OpenZFS 5733 and zxfer 13: some properties cannot be returned to their defaults.
   @Test
+  @Slow
   void everyPropertyIsResetInTheSameWay() {
     for (var scope : Property.Scope.values()) {
       var object = scope == Property.Scope.POOL ? "pool %s demo:" : "volume %s demo:v";
@@ -75,6 +78,7 @@ class PropertyCommandsTest {
   }
 
   @Test
+  @Slow
   void everyPropertyIsCompleted() {
     for (var shell : List.of("bash", "fish")) {
       assertThat(lumeo.ok("completion " + shell))
@@ -235,6 +239,7 @@ class PropertyCommandsTest {
   }
 
   @Test
+  @Slow
   void growthIsOneSettingWhereverItIsStored() throws IOException {
     var rules = directory.resolve("conf.d/growth.yaml");
     lumeo.ok("pool set demo: auto-extend=on");

@@ -9,6 +9,7 @@ import io.lumeo.cluster.metadata.MetadataLimits;
 import io.lumeo.cluster.metadata.kv.MemoryKeyValueStore;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.LoopCaller;
+import io.lumeo.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -102,6 +103,7 @@ class MasterMetadataArchiveTest {
   }
 
   @Test
+  @Slow
   void anImageLargerThanTheHeapPassesThroughARepository() throws Exception {
     run(
         Path.of(System.getProperty("java.home"), "bin/java").toString(),

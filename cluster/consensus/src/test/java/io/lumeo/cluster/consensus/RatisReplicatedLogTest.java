@@ -97,6 +97,7 @@ class RatisReplicatedLogTest {
 
   /// A linearizable read of Ratis would pass here, until the leader steps down.
   @Test
+  @Slow
   void anIdleLeaderWithoutAMajorityIsNotConfirmed() throws IOException {
     try (var group = new RatisTestCluster(directory, "a", "b")) {
       group.callLeader(ReplicatedLog::confirmLeadership);
@@ -135,6 +136,7 @@ class RatisReplicatedLogTest {
 
   /// The follower's snapshot stays blocked throughout, and it does not start an election.
   @Test
+  @Slow
   void logStaysBoundedAndSlowSnapshotBlocksNoOtherMember() throws IOException {
     var saving = new CompletableFuture<Boolean>();
     try (var group = new RatisTestCluster(directory, "a", "b", "c")) {
@@ -330,6 +332,7 @@ class RatisReplicatedLogTest {
   }
 
   @Test
+  @Slow
   void aDamagedSnapshotIsNotLoaded() throws IOException {
     try (var group = new RatisTestCluster(directory, "a")) {
       group.commit("one", SMALL);

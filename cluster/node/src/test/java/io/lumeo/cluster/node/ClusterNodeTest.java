@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RecordCopy;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -99,6 +100,7 @@ class ClusterNodeTest {
   }
 
   @Test
+  @Slow
   void aMasterAndADatanodeJoinWithTokensThatWorkOnce() throws IOException {
     try (var cluster = InProcessCluster.start(directory, 1, 0, 0);
         var admin = ClusterAdminClient.open(cluster.credentials())) {
@@ -233,6 +235,7 @@ class ClusterNodeTest {
 
   /// A starting child process holds copies of all sockets of this process, even closed ones.
   @Test
+  @Slow
   void nodeRestartsWhileAnotherThreadStartsProcesses() throws Exception {
     var done = new AtomicBoolean();
     try (var cluster = InProcessCluster.start(directory, 1, 0, 1);

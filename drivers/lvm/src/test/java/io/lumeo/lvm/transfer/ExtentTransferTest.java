@@ -24,6 +24,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -431,6 +432,7 @@ class ExtentTransferTest {
 
   /// A database's daily changes can be millions of runs.
   @Test
+  @Slow
   void coalescesAFragmentedDelta() throws StorageException {
     long runs = ThinDeltaParser.MAX_EXTENTS + 9L;
     var answer = new ThinDeltaParser(Long.MAX_VALUE);

@@ -339,6 +339,7 @@ class LongTermScheduleTest {
   }
 
   @Test
+  @Slow
   void aSecondAgentOnTheSameStateWouldFindEveryRunBegun() throws Exception {
     try (var history = new History("30 * * * *", "UTC")) {
       var next = history.round();

@@ -63,6 +63,7 @@ class BackupFaultTest {
   }
 
   @Test
+  @Slow
   void aBackupResumesAfterACrashAtEveryRequestWithoutSendingDataTwice() throws Exception {
     var start = it.store.copy();
     it.backUp(tuesday);

@@ -17,6 +17,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -232,6 +233,7 @@ class VolumeBackupTest {
   }
 
   @SeededTest(seeds = 6, nightly = 100)
+  @Slow
   void everyBackupOfARandomHistoryEqualsItsSnapshot(Random random) throws Exception {
     var expected = new TreeMap<String, byte[]>();
     long size = 16 * MIB + 64 * KIB;
