@@ -82,6 +82,11 @@ final class ClusterStatusFormatter {
         .ifPresent(line -> printer.line("fast:     " + line));
     printer.line("extents:  " + repairSummary(cluster));
     versions(cluster).ifPresent(line -> printer.line("version:  " + line));
+    for (var node : cluster.nodes()) {
+      if (node.s3() != null) {
+        printer.line("s3:       %s (%s)".formatted(node.s3(), node.name()));
+      }
+    }
     printer.line("");
     printer.table(cluster.nodes(), NODES);
     if (!cluster.problems().isEmpty()) {

@@ -37,6 +37,7 @@ class ClusterStatusFormatterTest {
             null,
             null,
             null,
+            null,
             false,
             null,
             false);

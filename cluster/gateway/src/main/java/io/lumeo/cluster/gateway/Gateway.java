@@ -104,17 +104,24 @@ public final class Gateway implements RpcHandler {
 
   /// Reports this NBD port to the masters from the next heartbeat on.
   public void advertise(NbdTlsListener listener) {
-    context
-        .loop()
-        .execute(() ->
-            status =
-                new GatewayStatus(
-                    settings.node(),
-                    settings.address(),
-                    settings.host(),
-                    status().incarnation(),
-                    settings.uri(),
-                    listener));
+    context.loop().execute(() -> advertise(listener, status().s3()));
+  }
+
+  /// Reports this S3 endpoint to the masters from the next heartbeat on.
+  public void advertiseS3(String url) {
+    context.loop().execute(() -> advertise(status().tls(), url));
+  }
+
+  private void advertise(@Nullable NbdTlsListener listener, @Nullable String s3) {
+    status =
+        new GatewayStatus(
+            settings.node(),
+            settings.address(),
+            settings.host(),
+            status().incarnation(),
+            settings.uri(),
+            listener,
+            s3);
   }
 
   /// Asks the leader for a certificate. Must not be called on the loop.

@@ -73,6 +73,10 @@ final class GatewayBootstrap implements NodeHealthReporter {
             configuration.timings());
     var gateway = new Gateway(loop, network, settings);
     var fileClient = new AsyncFileClient(loop, network, gateway, settings);
+    var s3 = role.s3();
+    if (s3 != null) {
+      gateway.advertiseS3(s3.url(configuration.address()));
+    }
     loop.execute(() -> {
       gateway.start();
       fileClient.scheduleCompaction();
@@ -92,7 +96,6 @@ final class GatewayBootstrap implements NodeHealthReporter {
 
     components.supervise("NBD socket", nbd::restoreSockets);
     started.serveOverTcp(gateway, configuration, role);
-    var s3 = role.s3();
     if (s3 != null) {
       components.listen(
           "S3 port",

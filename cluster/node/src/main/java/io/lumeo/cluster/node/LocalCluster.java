@@ -133,7 +133,7 @@ public final class LocalCluster {
     var urls = new ArrayList<String>();
     for (var node : nodes) {
       if (node.role() instanceof NodeConfiguration.GatewayConfig gateway && gateway.s3() != null) {
-        urls.add(gateway.s3().url());
+        urls.add(gateway.s3().url(node.address()));
       }
     }
     return urls;

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.http.TlsCertificateFiles;
 import java.net.InetSocketAddress;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -55,8 +56,14 @@ public record S3ListenerConfig(
   }
 
   /// Returns the endpoint URL for clients.
-  public String url() {
-    var host = address.getHostString();
+  ///
+  /// @param nodeAddress the gateway's host name or IP address, which replaces a wildcard address
+  public String url(String nodeAddress) {
+    boolean isWildcard = !address.isUnresolved() && address.getAddress().isAnyLocalAddress();
+    var host =
+        isWildcard
+            ? Objects.requireNonNullElse(domain, nodeAddress).replaceAll("[\\[\\]]", "")
+            : address.getHostString();
     return "%s://%s:%d"
         .formatted(
             certificates == null ? "http" : "https",

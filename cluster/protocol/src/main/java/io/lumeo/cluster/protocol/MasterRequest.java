@@ -5,6 +5,7 @@ import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
+import io.lumeo.common.json.OmitIfNull;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -43,16 +44,18 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// @param uri the URI for clients, with `{name}` in place of the volume name. Empty for a gateway
   ///   embedded in a CLI command, which is not listed in the status and does not listen on
   ///   `address`
+  /// @param s3 the URL of its S3 endpoint; null if it has none
   record GatewayStatus(
       String node,
       String address,
       String host,
       long incarnation,
       String uri,
-      @Nullable NbdTlsListener tls) {
-    /// A gateway without a TCP port for NBD.
+      @Nullable NbdTlsListener tls,
+      @OmitIfNull @Nullable String s3) {
+    /// A gateway without TCP ports for NBD and S3.
     public GatewayStatus(String node, String address, String host, long incarnation, String uri) {
-      this(node, address, host, incarnation, uri, null);
+      this(node, address, host, incarnation, uri, null, null);
     }
   }
 

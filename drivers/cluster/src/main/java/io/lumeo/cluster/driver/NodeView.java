@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param remainingExtents the extents that a decommission still has to move
 /// @param volumes the number of leases that a gateway holds
 /// @param uri a gateway's NBD URI, with `{name}` for the volume name
+/// @param s3 the URL of a gateway's S3 endpoint
 /// @param version the last version reported to the leader: `0.1.0 (protocol 1.1)`
 /// @param asyncWal whether it is a datanode known to have `wal_sync_mode: async`
 /// @param performanceTier the space of a datanode's fast disks; null if it has none
@@ -43,6 +44,7 @@ public record NodeView(
     @Nullable Integer remainingExtents,
     @Nullable Integer volumes,
     @Nullable String uri,
+    @Nullable String s3,
     @Nullable String version,
     boolean asyncWal,
     DatanodeStatus.@Nullable TierUsage performanceTier,
@@ -84,6 +86,7 @@ public record NodeView(
         null,
         null,
         null,
+        null,
         version(name, status),
         false,
         null,
@@ -106,6 +109,7 @@ public record NodeView(
         datanode.extents(),
         datanode.safeToStop() && !status.stale(),
         datanode.remainingExtents(),
+        null,
         null,
         null,
         version(reported.node(), status),
@@ -131,6 +135,7 @@ public record NodeView(
         null,
         gateway.volumes(),
         gateway.uri(),
+        gateway.s3(),
         version(gateway.node(), status),
         false,
         null,

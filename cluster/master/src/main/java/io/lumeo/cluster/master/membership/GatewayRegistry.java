@@ -56,7 +56,8 @@ public final class GatewayRegistry {
                 last.status().uri(),
                 !term.hasElapsed(term.timings().suspect(), last.nanos()),
                 volumes.getOrDefault(last.status().node(), 0),
-                last.status().tls()))
+                last.status().tls(),
+                last.status().s3()))
         .toList();
   }
 }

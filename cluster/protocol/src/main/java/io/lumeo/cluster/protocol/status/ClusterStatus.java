@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
@@ -136,6 +137,7 @@ public record ClusterStatus(
   /// The status of a gateway.
   ///
   /// @param uri the URI for clients, with `{name}` in place of the volume name
+  /// @param s3 the URL of its S3 endpoint; null if it has none
   public record GatewayInfo(
       String node,
       String address,
@@ -143,7 +145,8 @@ public record ClusterStatus(
       String uri,
       boolean up,
       int volumes,
-      @Nullable NbdTlsListener tls) {}
+      @Nullable NbdTlsListener tls,
+      @OmitIfNull @Nullable String s3) {}
 
   /// The space usage of one datanode or of the cluster.
   ///
