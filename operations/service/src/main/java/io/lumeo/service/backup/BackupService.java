@@ -19,6 +19,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
+import io.lumeo.service.policy.RepositoryPlacementCheck;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.content.VolumeRange;
@@ -115,6 +116,7 @@ public record BackupService(ServiceContext context) {
       if (ResticRepository.exists(session.store())) {
         session.catalog().requireExpected(session.store());
       }
+      new RepositoryPlacementCheck(context).warnIfInsidePool(session.address(), "");
       openOrCreate(context, session);
       if (hasState() && !context.dryRun()) {
         session.trust();
@@ -153,6 +155,10 @@ public record BackupService(ServiceContext context) {
       throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(address));
     try (var session = options.open(context, address.system())) {
+      if (!session.catalog().read().destinations().containsKey(session.store().name())) {
+        // Only once, because the check reads the whole inventory.
+        new RepositoryPlacementCheck(context).warnIfInsidePool(session.address(), address.system());
+      }
       return new ManualBackup(context, session, found)
           .run(retention, context.stateDirectory(address.system()), salvage);
     } finally {

@@ -10,6 +10,7 @@ import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.policy.RepositoryPlacementCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -54,6 +55,7 @@ record RepositoryConfigEditor(ServiceContext context) {
       if (!ResticRepository.exists(session.store())) {
         session.catalog().requireExpected(session.store()); // its disk may not be mounted
       }
+      var warning = new RepositoryPlacementCheck(context).warnIfInsidePool(session.address(), "");
       BackupService.openOrCreate(context, session);
       if (!context.dryRun()) {
         session.trust();
@@ -67,7 +69,8 @@ record RepositoryConfigEditor(ServiceContext context) {
               reason.isEmpty() ? "add repository '%s'".formatted(spec.name()) : reason);
         }
       }
-      return new RepositoryView(spec.name(), session.address(), List.of(), true);
+      return new RepositoryView(
+          spec.name(), session.address(), List.of(), true, warning.orElse(null));
     }
   }
 

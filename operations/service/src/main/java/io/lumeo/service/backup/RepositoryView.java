@@ -1,15 +1,23 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.RepositorySettings;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// A configured repository, without its secrets.
 ///
 /// @param policies the IDs of those that back up to it
 /// @param named false if only a policy defines it
-public record RepositoryView(String name, String address, List<String> policies, boolean named) {
+/// @param warning about its location; only in the response that adds it
+public record RepositoryView(
+    String name,
+    String address,
+    List<String> policies,
+    boolean named,
+    @OmitIfNull @Nullable String warning) {
   static RepositoryView of(Configuration configuration, RepositorySettings repository) {
     return new RepositoryView(
         repository.name(),
@@ -22,6 +30,7 @@ public record RepositoryView(String name, String address, List<String> policies,
                             && backups.repository().address().equals(repository.address())))
             .map(PolicySettings::id)
             .toList(),
-        configuration.repositories().contains(repository));
+        configuration.repositories().contains(repository),
+        null);
   }
 }

@@ -111,8 +111,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
       ManagedHost host, Optional<Configuration> configuration, Path state, Inventory inventory)
       throws StorageException {
     var catalog = new BackupCatalog(state, context::warn);
-    var location = host.settings().location();
-    boolean isLocal = location.isDefault() || location.mountDirectory().isPresent();
+    boolean isLocal = RepositoryPlacementCheck.isLocal(host.settings());
     var problems = new CopyOnWriteArrayList<Problem>();
     var isStuck = stuckRepositories();
     for (var settings :

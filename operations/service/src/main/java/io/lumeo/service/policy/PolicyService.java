@@ -254,6 +254,7 @@ public record PolicyService(ServiceContext context) {
             .policy(id)
             .backups()
             .forEach(one -> retention.put(one.name(), one.retention().describe()));
+        warnAboutNewRepositories(id, editor.configuration(), after);
       }
       if (context.dryRun()) {
         return new PolicyEditResult(id, action, details, retention, 0, false);
@@ -263,6 +264,21 @@ public record PolicyService(ServiceContext context) {
       return new PolicyEditResult(
           id, action, details, retention, version.number(), context.hasAgent(after));
     }
+  }
+
+  private void warnAboutNewRepositories(String policy, Configuration before, Configuration after)
+      throws StorageException {
+    var known = before.policyIds().contains(policy) ? repositoriesOf(policy, before) : List.of();
+    repositoriesOf(policy, after).stream()
+        .filter(address -> !known.contains(address))
+        .forEach(address -> new RepositoryPlacementCheck(context).warnIfInsidePool(address, ""));
+  }
+
+  private static List<String> repositoriesOf(String policy, Configuration configuration)
+      throws StorageException {
+    return configuration.policy(policy).backups().stream()
+        .map(one -> one.repository().address())
+        .toList();
   }
 
   private record ResolvedVolumes(

@@ -114,36 +114,18 @@ record RepositoryRiskCheck(
     }
   }
 
+  /// Another pool of the system may be on other disks.
   private Optional<String> container(Path directory) throws IOException {
-    for (var volume : inventory.volumes()) {
-      var mountPoint = volume.fileSystem() == null ? null : volume.fileSystem().mountPoint();
-      // Another pool of the system may be on other disks.
-      if (mountPoint != null
-          && isLocal
-          && (inventory.pools().size() == 1 || hasBackups(volume.pool()))
-          && contains(Path.of(mountPoint), directory)) {
-        return Optional.of("on the volume " + volume.name());
-      }
-    }
-    for (var pool : inventory.pools()) {
-      if (pool.dataFile() != null
-          && contains(Path.of(pool.dataFile().path()).resolveSibling(""), directory)) {
-        return Optional.of("in the pool's directory");
-      }
-    }
-    return Optional.empty();
+    return RepositoryPlacementCheck.container(
+        inventory,
+        directory,
+        pool -> isLocal && (inventory.pools().size() == 1 || hasBackups(pool)));
   }
 
   private boolean hasBackups(String pool) {
     return inventory.volumes().stream()
         .anyMatch(volume ->
             volume.pool().equals(pool) && VolumeTags.lastBackupIn(volume.tags()).isPresent());
-  }
-
-  private static boolean contains(Path parent, Path directory) throws IOException {
-    return Files.exists(parent)
-        && directory.startsWith(parent.toRealPath())
-        && Files.getAttribute(parent, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"));
   }
 
   private Problem problem(ProblemCode code, String detail, String advice) {
