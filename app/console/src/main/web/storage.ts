@@ -60,16 +60,18 @@ export function find<T extends { uuid: string; name: string }>(all: T[] | undefi
   return all?.find(({ uuid }) => uuid === id) ?? all?.find(({ name }) => name === id);
 }
 
-/** Returns a shell-quoted CLI address. A directory resolves from anywhere; a name needs its configuration. */
-export function addressOf(system: Pick<System, 'name' | 'location'>, volume: Pick<Volume, 'path' | 'name' | 'origin' | 'isSnapshot'>): string {
-  const pool = volume.path.slice(0, volume.path.lastIndexOf('/') + 1);
-  const name = volume.isSnapshot && volume.origin !== null ? `${volume.origin}@${volume.name}` : volume.name;
-  return quoted(`${isDirectory(system) ? system.location : system.name}:${pool}${name}`);
+/**
+ * Returns a function that names a pool or volume as commands do. A server's only pool needs no system in its
+ * addresses.
+ */
+export function useAddress(): (system: string, path: string) => string {
+  const systems = useResource<System[]>('/systems').data;
+  return (system, path) => addressOf(systems ?? [], system, path);
 }
 
-/** A command line with such an address, which runs in any shell on the server. */
-export function commandOn(system: Pick<System, 'location' | 'commandOptions'>, line: string): string {
-  return isDirectory(system) ? line : [line, ...system.commandOptions.map(quoted)].join(' ');
+export function addressOf(systems: Pick<System, 'name' | 'address' | 'served'>[], system: string, path: string): string {
+  const found = systems.find(({ name }) => name === system);
+  return systems.length === 1 && found?.served ? path : `${found?.address ?? system}:${path}`;
 }
 
 /** QEMU's option for a volume, as `lumeo volume export` prints it. A guest waits for an NBD server to return. */
@@ -79,12 +81,8 @@ export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOn
   return `-drive ${quoted(`${file},format=raw,if=virtio,${isReadOnly ? 'readonly=on' : 'discard=unmap'}`)}`;
 }
 
-export function isDirectory({ location }: Pick<System, 'location'>): boolean {
-  return location.startsWith('/');
-}
-
 /** Quotes a string as one shell argument. */
-export function quoted(word: string): string {
+function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 

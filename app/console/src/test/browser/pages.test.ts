@@ -60,7 +60,7 @@ test('the overview says what will be full first, and when', async ({ browser }) 
 });
 
 /** Commands, and what the demonstration data say in their own words. */
-const WRITTEN = /'lumeo [^']*'|Everything, once a day|take snapshots of everything/g;
+const WRITTEN = /'[^']*lumeo [^']*'|Everything, once a day|take snapshots of everything/g;
 
 /** The texts with three English words in a row, except server text that is marked as English. */
 async function englishIn(page: Page): Promise<string[]> {

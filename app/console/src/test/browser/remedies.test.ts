@@ -34,7 +34,7 @@ test('as long as alerts last, no page calls their subjects healthy', async ({ br
     'PoolDataFull on nas: trim',
     'SnapshotRunFailed on nas: run',
   ]);
-  expect((await unresolved()).flatMap(({ remedies }) => remedies.map(({ command }) => command))).toContain(`lumeo policy run letters --config ${directory}/lumeo.yaml`);
+  expect((await unresolved()).flatMap(({ remedies }) => remedies.map(({ command }) => command))).toContainEqual(expect.stringContaining(`lumeo policy run letters --config ${directory}/lumeo.yaml`));
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   for (const [address, name, state] of [

@@ -1,7 +1,7 @@
 import { execSync } from 'node:child_process';
 import { beforeAll, expect } from 'vitest';
 import type { Volume } from '../../main/web/api/model.ts';
-import { addHost, api, nbd } from './api.ts';
+import { addHost, api, directory, nbd } from './api.ts';
 import { Visit, test } from './visit.ts';
 
 /** The same pages and buttons for every system: the pool that the server serves, and one that it only manages. */
@@ -79,7 +79,7 @@ for (const system of ['local', 'archive']) {
 
     await visit.go('/volumes');
     await open('New volume');
-    await dialog.getByLabel('Pool', { exact: true }).selectOption({ label: `${system}:pool` });
+    await dialog.getByLabel('Pool', { exact: true }).selectOption({ label: `${isServed ? directory : system}:pool` });
     await dialog.getByLabel('Name').fill('work');
     await dialog.getByLabel('Size').fill('100 MiB');
     await dialog.getByText('The exact commands').click();
@@ -101,7 +101,7 @@ for (const system of ['local', 'archive']) {
     await dialog.getByLabel('Name').fill('before');
     await visit.confirm('Take snapshot');
     await page.getByRole('link', { name: /^before/ }).waitFor();
-    await page.getByText(/^lumeo snapshot restore \/.*:pool\/work@before --file/).waitFor();
+    await page.getByText(/lumeo snapshot restore work@before --file .* --dir \//).waitFor();
     if (isServed) {
       await nbd('work', 'write -P 2 0 8M');
       await expectChartToMove(visit);
@@ -111,8 +111,8 @@ for (const system of ['local', 'archive']) {
       await expectCopyToArrive(visit);
     } else {
       expect(await page.getByRole('button', { name: /^(Copy elsewhere|Restore a file)$/ }).count()).toBe(0);
-      const copy = await page.getByText(/^lumeo snapshot copy /).textContent();
-      execSync(`${process.cwd()}/../../bin/${copy}`, { cwd: archive }); // as it is pasted
+      const copy = await page.getByText(/lumeo snapshot copy /).textContent();
+      execSync(copy ?? 'false', { cwd: archive }); // as it is pasted
     }
 
     await open('Roll back');

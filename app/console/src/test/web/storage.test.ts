@@ -1,18 +1,14 @@
 import { expect, test, vi } from 'vitest';
-import { addressOf, commandOn, driveOf, levelOf } from '../../main/web/storage.ts';
+import { addressOf, driveOf, levelOf } from '../../main/web/storage.ts';
 
 vi.mock('../../main/web/router.tsx', () => ({})); // it needs a window
 
-test('an address can be pasted into any shell on the server', () => {
-  const monday = { name: 'monday', path: 'vg0/monday', origin: 'home', isSnapshot: true };
-  expect(addressOf({ name: 'db1', location: 'root@db1' }, monday)).toBe('db1:vg0/home@monday');
-  expect(addressOf({ name: 'local', location: '/srv/my pool' }, { ...monday, isSnapshot: false })).toBe("'/srv/my pool:vg0/monday'");
-});
-
-test('a command names the configuration that gives a system its name', () => {
-  const commandOptions = ['--config', '/srv/my lumeo.yaml'];
-  expect(commandOn({ location: 'lumeofs', commandOptions }, 'lumeo ls east:')).toBe("lumeo ls east: --config '/srv/my lumeo.yaml'");
-  expect(commandOn({ location: '/srv/pool', commandOptions }, 'lumeo ls /srv/pool:')).toBe('lumeo ls /srv/pool:');
+test('an address means the same in a command', () => {
+  const pool = { name: 'local', address: '/srv/pool', served: true };
+  const db1 = { name: 'db1', address: 'db1', served: false };
+  expect(addressOf([pool], 'local', 'pool')).toBe('pool');
+  expect(addressOf([pool, db1], 'local', 'pool')).toBe('/srv/pool:pool');
+  expect(addressOf([db1], 'db1', 'vg0/home')).toBe('db1:vg0/home');
 });
 
 test("QEMU's option is that of 'lumeo volume export'", () => {

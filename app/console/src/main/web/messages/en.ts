@@ -487,7 +487,7 @@ export const en = {
     someDamaged: (count: number, total: number): string => `${count} of ${total} damaged`,
     restore: 'Restore',
     restoreAbout: (time: string, size: string): string => `Creates a new volume with the data of ${time}. It needs up to ${size}, and overwrites nothing.`,
-    restoreDamaged: 'This backup is damaged. To restore its intact parts, run lumeo backup restore --salvage on the server.',
+    restoreDamaged: 'This backup is damaged. To restore its intact parts, run this command on the server.',
     forgetAbout: 'The backup is deleted permanently. Other backups are not affected.',
   },
 
@@ -563,7 +563,7 @@ export const en = {
   diskErrors: {
     clear: 'Clear disk errors',
     counts: (reads: number, writes: number, flushes: number) => `The disk has had ${reads} read, ${writes} write and ${flushes} flush errors.`,
-    about: 'Clearing the counts repairs nothing. To replace the disk, run “lumeo pool move” on the server.',
+    about: 'Clearing the counts repairs nothing. To replace the disk, run this command on the server.',
   },
   scrub: {
     action: 'Scrub',
@@ -869,7 +869,7 @@ export const en = {
     allFiles: 'All files',
     directory: 'Directory',
     noFiles: 'No files here',
-    noFilesNext: 'Upload files with an S3 client or with “lumeo client upload”.',
+    noFilesNext: 'Upload files with an S3 client or with this command.',
     download: 'Download',
     fileLoss: 'The file is deleted permanently, unless its directory keeps versions or a trash.',
     previous: 'Previous page',

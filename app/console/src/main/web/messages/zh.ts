@@ -483,7 +483,7 @@ export const zh: Messages = {
     someDamaged: (count, total) => `${total} 个中 ${count} 个已损坏`,
     restore: '恢复',
     restoreAbout: (time, size) => `用 ${time} 的数据创建新卷。最多需要 ${size}，不会覆盖任何内容。`,
-    restoreDamaged: '此备份已损坏。要恢复完好的部分，请在服务器上运行 lumeo backup restore --salvage。',
+    restoreDamaged: '此备份已损坏。要恢复完好的部分，请在服务器上运行此命令。',
     forgetAbout: '此备份将被永久删除，其他备份不受影响。',
   },
 
@@ -557,7 +557,7 @@ export const zh: Messages = {
   diskErrors: {
     clear: '清除磁盘错误',
     counts: (reads, writes, flushes) => `磁盘发生了 ${reads} 次读取错误、${writes} 次写入错误和 ${flushes} 次刷新错误。`,
-    about: '清除计数不会修复任何数据。要更换磁盘，请在服务器上运行“lumeo pool move”。',
+    about: '清除计数不会修复任何数据。要更换磁盘，请在服务器上运行此命令。',
   },
   scrub: {
     action: '巡检',
@@ -854,7 +854,7 @@ export const zh: Messages = {
     allFiles: '全部文件',
     directory: '目录',
     noFiles: '这里没有文件',
-    noFilesNext: '请使用 S3 客户端或“lumeo client upload”上传文件。',
+    noFilesNext: '请使用 S3 客户端或此命令上传文件。',
     download: '下载',
     fileLoss: '除非所在目录保留历史版本或启用了回收站，否则文件将被永久删除。',
     previous: '上一页',

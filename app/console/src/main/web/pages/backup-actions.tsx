@@ -10,13 +10,13 @@ import { Action } from '../components/action.tsx';
 import type { Closing } from '../components/dialog.tsx';
 import { Check, Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { work } from '../components/task.tsx';
-import { Command } from '../components/widgets.tsx';
 import { go, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import type { Located } from '../storage.ts';
-import { quoted, useStorage } from '../storage.ts';
+import { useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { canSnapshot } from './changes.tsx';
+import { Suggested } from '../components/suggested.tsx';
 
 /** The buttons and dialogs that change repositories and backups. */
 
@@ -48,7 +48,7 @@ export function AddRepository({ onClose }: Closing) {
       <TextField {...field('name')} />
       <TextField {...field('address')} hint={isDirectory ? t.backups.directoryHint : t.backups.addressHint} />
       {isDirectory ? (
-        <Command text={`lumeo backup init ${quoted(name || 'NAME')} ${quoted(address)}`} />
+        <Suggested task="add-repository" name={name} path={address} />
       ) : (
         <>
           <TextField {...field('accessKeyId')} />
@@ -100,6 +100,7 @@ export function BackUpNow(props: BackUpProps) {
 
 function BackUpDialog({ repository, volume, names, onClose }: BackUpProps & Closing & { names: string[] }) {
   const { t } = useMessages();
+  const addressOf = useAddress();
   const run = useTask();
   const volumes = useStorage('volumes').data?.filter(canSnapshot) ?? [];
   const [target, setTarget] = useState(repository ?? names[0] ?? '');
@@ -109,7 +110,7 @@ function BackUpDialog({ repository, volume, names, onClose }: BackUpProps & Clos
   const backUp = (): Promise<null> => run(to('repositories', target, 'backups'), { system: source?.system, volume: source?.uuid, salvage });
   return (
     <Dialog title={t.backups.now} action={t.backups.backUp} isReady={source !== undefined} onClose={onClose} onDo={backUp}>
-      {!volume && <Choice label={t.volume} value={chosen} onChange={setChosen} of={volumes.map(({ uuid, system, path }) => [uuid, `${system}:${path}`])} />}
+      {!volume && <Choice label={t.volume} value={chosen} onChange={setChosen} of={volumes.map(({ uuid, system, path }) => [uuid, addressOf(system, path)])} />}
       <Choice label={t.backups.repository} hint={t.backups.nowAbout} value={target} onChange={setTarget} of={names.map((name) => [name, name])} />
       <Check label={t.backups.salvage} value={salvage} onChange={setSalvage} />
     </Dialog>
@@ -123,6 +124,7 @@ export function Restore({ backup }: { backup: Stored }) {
 
 function RestoreDialog({ backup, onClose }: Closing & { backup: Stored }) {
   const { t, language } = useMessages();
+  const addressOf = useAddress();
   const run = useTask();
   const volumes = useStorage('volumes').data ?? [];
   const pools = useStorage('pools').data?.filter(({ thin }) => thin) ?? [];
@@ -137,7 +139,8 @@ function RestoreDialog({ backup, onClose }: Closing & { backup: Stored }) {
     <Dialog title={t.changes.of(t.backups.restore, backup.volume)} action={t.backups.restore} isReady={pool !== undefined && volume !== ''} onClose={onClose} onDo={restore}>
       <p>{t.backups.restoreAbout(moment(backup.takenAt, language), bytes(backup.dataBytes))}</p>
       {backup.verification?.damaged && <p className="error">{t.backups.restoreDamaged}</p>}
-      <Choice label={t.recovery.target} value={pool?.uuid ?? ''} onChange={setChosen} of={pools.map(({ uuid, system, path }) => [uuid, `${system}:${path}`])} />
+      {backup.verification?.damaged && pool && <Suggested task="salvage-backup" system={pool.system} name={backup.repository} path={backup.shortId} />}
+      <Choice label={t.recovery.target} value={pool?.uuid ?? ''} onChange={setChosen} of={pools.map(({ uuid, system, path }) => [uuid, addressOf(system, path)])} />
       <TextField label={t.name} value={volume} onChange={setTyped} />
     </Dialog>
   );

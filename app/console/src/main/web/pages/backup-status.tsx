@@ -7,7 +7,7 @@ import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { Empty, Loaded, Section } from '../components/page.tsx';
 import { Fact, Facts, State, Tags, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
-import { useStorage } from '../storage.ts';
+import { useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 
 /** The state of backups on the overview and on a policy's page. Neither contacts a repository. */
@@ -94,7 +94,8 @@ function BackupFacts({ volumes, destinations }: { volumes: Covered[]; destinatio
 }
 
 function Names({ title, volumes }: { title: string; volumes: Covered[] }) {
-  const names = [...new Set(volumes.map(({ system, name }) => `${system}:${name}`))];
+  const address = useAddress();
+  const names = [...new Set(volumes.map(({ system, name }) => address(system, name)))];
   return (
     names.length > 0 && (
       <Fact name={title}>

@@ -8,7 +8,7 @@ import { Check, Choice, TextField } from '../components/dialog.tsx';
 import { PlanDialog } from '../components/plan-dialog.tsx';
 import { go, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { at, pathOf, useStorage } from '../storage.ts';
+import { at, pathOf, useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { EffectOf, canExplain } from './explanation.tsx';
 import { PropertyFields, changedValues } from './properties.tsx';
@@ -19,6 +19,7 @@ type OfVolume = Closing & { volume: Located<Volume> };
 
 export function CreateVolume({ onClose }: Closing) {
   const { t } = useMessages();
+  const address = useAddress();
   const pools = useStorage('pools').data ?? [];
   const [chosen, setChosen] = useState('');
   const [name, setName] = useState('');
@@ -42,7 +43,7 @@ export function CreateVolume({ onClose }: Closing) {
       leave={(uuid) => go(to('volumes', pool?.system ?? '', uuid))}
     >
       {(pools.length > 1 || chosen) && (
-        <Choice label={t.pool} value={pool ? idOf(pool) : chosen} onChange={setChosen} of={pools.map((each) => [idOf(each), `${each.system}:${each.path}`])} />
+        <Choice label={t.pool} value={pool ? idOf(pool) : chosen} onChange={setChosen} of={pools.map((each) => [idOf(each), address(each.system, each.path)])} />
       )}
       <TextField label={t.name} value={name} onChange={setName} />
       <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} error={sizeBytes ? null : t.sizeError} />
@@ -59,6 +60,7 @@ export function canSnapshot({ capabilities }: Volume): boolean {
 
 export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<Volume>[] }) {
   const { t } = useMessages();
+  const address = useAddress();
   // A concurrently deleted volume stays selected, so the server reports an error instead of using another one.
   const [volume, setVolume] = useState(choices[0]);
   const [typed, setName] = useState<string | null>(null);
@@ -79,7 +81,7 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
       onClose={onClose}
     >
       {choices.length > 1 && (
-        <Choice label={t.volume} value={pathOf(volume)} onChange={(path) => setVolume(choices.find((each) => pathOf(each) === path))} of={choices.map((each) => [pathOf(each), `${each.system}:${each.path}`])} />
+        <Choice label={t.volume} value={pathOf(volume)} onChange={(path) => setVolume(choices.find((each) => pathOf(each) === path))} of={choices.map((each) => [pathOf(each), address(each.system, each.path)])} />
       )}
       <TextField label={t.name} value={name} onChange={setName} />
       {needsStore && <TextField label={t.changes.store} hint={t.changes.storeHint} value={percent} onChange={setPercent} />}
@@ -115,10 +117,11 @@ export function GrowVolume({ volume, onClose }: OfVolume) {
 }
 
 export function GrowPool({ pool, isMetadata = false, onClose }: Closing & { pool: Located<Pool>; isMetadata?: boolean }) {
+  const address = useAddress();
   return (
     <Grow
       verb="extend"
-      name={`${pool.system}:${pool.path}`}
+      name={address(pool.system, pool.path)}
       path={at(pool.system, 'pools', pool.uuid)}
       field={isMetadata ? 'metadataSizeBytes' : 'dataSizeBytes'}
       nowBytes={isMetadata ? (pool.metadataSizeBytes ?? 0) : pool.sizeBytes}

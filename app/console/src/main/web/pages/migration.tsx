@@ -12,8 +12,9 @@ import { Command, Fact, Facts, State, Time } from '../components/widgets.tsx';
 import { changed, work } from '../components/task.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, commandOn, useStorage, useSystem } from '../storage.ts';
+import { useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
+import { Suggested } from '../components/suggested.tsx';
 
 /** The components of the volume page that migrate a volume in use to another pool. */
 
@@ -39,7 +40,7 @@ export function MoveButton({ volume }: Of) {
 
 function Start({ volume, onClose }: Of & Closing) {
   const { t } = useMessages();
-  const system = useSystem(volume.system);
+  const address = useAddress();
   const pools = useStorage('pools').data?.filter(({ thin, uuid }) => thin && uuid !== volume.poolUuid) ?? [];
   // No default: the user must choose the destination.
   const [chosen, setChosen] = useState('');
@@ -52,10 +53,10 @@ function Start({ volume, onClose }: Of & Closing) {
   return (
     <Dialog title={t.changes.of(t.migration.move, volume.name)} action={t.migration.start} isReady={pool !== undefined && name !== ''} onDo={start} onClose={onClose}>
       <p>{t.migration.startAbout}</p>
-      <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, `${each.system}:${each.path}`])} />
+      <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, address(each.system, each.path)])} />
       <TextField label={t.migration.name} value={name} onChange={setName} />
       <p className="hint">{t.recovery.otherTargets}</p>
-      {system && <Command text={commandOn(system, `lumeo migration start ${addressOf(system, volume)} ./elsewhere`)} />}
+      <Suggested task="migrate" system={volume.system} name={volume.uuid} />
     </Dialog>
   );
 }

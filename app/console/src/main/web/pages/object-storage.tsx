@@ -14,6 +14,7 @@ import { useSession } from '../session.tsx';
 import { at } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { DeleteButton, ROLES } from './settings.tsx';
+import { Suggested } from '../components/suggested.tsx';
 
 /** The S3 buckets, files and access keys of a cluster. */
 
@@ -71,7 +72,7 @@ export function Files({ system, prefix }: { system: string; prefix: string }) {
       <Loaded of={page}>
         {({ directories, files, next }) => (
           <>
-            {directories.length + files.length === 0 && <Empty title={t.objects.noFiles} about={t.objects.noFilesNext} />}
+            {directories.length + files.length === 0 && <Empty title={t.objects.noFiles} about={t.objects.noFilesNext} action={<Suggested task="upload" system={system} />} />}
             <ul className="lines">
               {directories.map((path) => (
                 <Line key={path} title={<Link href={directoryAddress(system, path)}>{nameOf(path)}</Link>} about={t.objects.directory}>

@@ -9,7 +9,7 @@ import { Empty, Line, Loaded, Page, Section } from '../components/page.tsx';
 import { Bar, Command, State, TONES } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
-import { find, pageOf, useStorage } from '../storage.ts';
+import { find, pageOf, useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { Alerts } from './alerts.tsx';
 import { BackupOverview } from './backup-status.tsx';
@@ -153,6 +153,7 @@ function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
 /** Shows the resource that will fill up first, with a remedy button. */
 function Earliest({ forecast }: { forecast: Forecast }) {
   const { t, language } = useMessages();
+  const address = useAddress();
   const { system, uuid, target, fullAt, fullFrom, fullTo } = forecast;
   const pool = find(useStorage('pools', system).data, uuid);
   const volume = find(useStorage(target === 'snapshot-store' ? 'snapshots' : 'volumes', system).data, uuid);
@@ -160,7 +161,7 @@ function Earliest({ forecast }: { forecast: Forecast }) {
   return (
     <>
       <p className="figure">
-        {fullAt && day(fullAt, language)} <span>{`${system}:${forecast.object}`}</span>
+        {fullAt && day(fullAt, language)} <span>{address(system, forecast.object)}</span>
       </p>
       <p className="hint">
         {range} · {t.targets[target] ?? target}

@@ -7,12 +7,12 @@ import { ForecastCharts } from '../components/forecast.tsx';
 import { Busiest } from '../components/busiest.tsx';
 import { IoHistory } from '../components/io-history.tsx';
 import { Empty, Loaded, Page, Section } from '../components/page.tsx';
-import { Command, Fact, Facts, Filled, Status, Usage, byStatus } from '../components/widgets.tsx';
+import { byStatus, Fact, Facts, Filled, Status, Usage } from '../components/widgets.tsx';
 import type { Column } from '../components/table.tsx';
 import { Table } from '../components/table.tsx';
 import { to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { at, find, useStorage, useSystem } from '../storage.ts';
+import { at, find, useAddress, useStorage, useSystem } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { GrowPool } from './changes.tsx';
@@ -20,6 +20,7 @@ import { UnreachableHosts } from './hosts.tsx';
 import { PropertiesSection } from './properties.tsx';
 import { ClearDiskErrors, ScrubPool } from './scrub.tsx';
 import { Volumes } from './volumes.tsx';
+import { Suggested } from '../components/suggested.tsx';
 
 /** The pools of all systems in one list. */
 export function PoolsPage() {
@@ -32,11 +33,11 @@ export function PoolsPage() {
   );
 }
 
-const nameOf = ({ system, path }: Located<Pool>): string => `${system}:${path}`;
-
 export function Pools({ system }: { system?: string }) {
   const { t } = useMessages();
   const pools = useStorage('pools', system);
+  const address = useAddress();
+  const nameOf = (pool: Located<Pool>): string => address(pool.system, pool.path);
   const columns: Column<Located<Pool>>[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
     { key: 'name', title: t.name, show: nameOf, by: nameOf },
@@ -62,7 +63,7 @@ export function Pools({ system }: { system?: string }) {
   const shown = columns.filter(({ key }) => key !== 'metadata' || hasMetadata);
   const pageOf = (each: Located<Pool>): string => to('pools', each.system, each.uuid);
   return (
-    <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Command text="lumeo up /srv/pool" />} />}>
+    <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Suggested task="serve-pool" />} />}>
       {(all) => <Table label={t.pages.pools} rows={all} columns={shown} id={pageOf} href={pageOf} />}
     </Loaded>
   );
@@ -71,11 +72,12 @@ export function Pools({ system }: { system?: string }) {
 /** A pool of any system. */
 export function PoolPage({ system, id }: { system: string; id: string }) {
   const { t } = useMessages();
+  const address = useAddress();
   const pools = useStorage('pools', system);
   const pool = find(pools.data, id);
   return (
     <Page
-      title={pool ? nameOf(pool) : id}
+      title={pool ? address(pool.system, pool.path) : id}
       within={{ title: t.pages.pools, href: '/pools' }}
       about={pool && <Status of={pool} />}
       actions={
@@ -110,6 +112,7 @@ export function ExtendPool({ pool, isMetadata = false }: { pool: Located<Pool>; 
 
 function Details({ pool }: { pool: Located<Pool> }) {
   const { t, language } = useMessages();
+  const address = useAddress();
   const volumes = useStorage('volumes', pool.system).data?.filter(({ poolUuid }) => poolUuid === pool.uuid) ?? [];
   const hasMap = useSystem(pool.system)?.served;
   const allocation = useResource<Allocation>(hasMap ? at(pool.system, 'pools', pool.uuid, 'allocation') : null).data;
@@ -142,7 +145,7 @@ function Details({ pool }: { pool: Located<Pool> }) {
         <Fact name={t.pools.block}>{bytes(pool.unitBytes)}</Fact>
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
-      <PropertiesSection name={nameOf(pool)} path={at(pool.system, 'pools', pool.uuid)} />
+      <PropertiesSection name={address(pool.system, pool.path)} path={at(pool.system, 'pools', pool.uuid)} />
       <IoHistory system={pool.system} uuid={pool.uuid} pool={pool.uuid} />
       <Busiest system={pool.system} pool={pool.uuid} />
       <ForecastCharts uuid={pool.uuid} />

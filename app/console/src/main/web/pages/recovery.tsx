@@ -5,24 +5,20 @@ import type { Closing } from '../components/dialog.tsx';
 import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { Section } from '../components/page.tsx';
 import { PlanDialog } from '../components/plan-dialog.tsx';
-import { Command, Fact, Facts } from '../components/widgets.tsx';
+import { Facts } from '../components/widgets.tsx';
 import { Link } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, commandOn, pageOf, pathOf, quoted, useStorage } from '../storage.ts';
+import { pageOf, pathOf, useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { useSnapshotChoice } from './changes.tsx';
+import { Suggested } from '../components/suggested.tsx';
 
 interface RecoveryProps {
   system: System;
   /** The snapshots of one volume, newest first. */
   snapshots: Located<Volume>[];
 }
-
-const restoreCommand = (system: System, snapshot: Volume, path: string): string =>
-  commandOn(system, `lumeo snapshot restore ${addressOf(system, snapshot)} --file ${quoted(path || 'PATH')} --to ./restored`);
-
-const copyCommand = (system: System, snapshot: Volume): string => commandOn(system, `lumeo snapshot copy ${addressOf(system, snapshot)} ./backup`);
 
 /**
  * Restores a file or copies a snapshot. The commands shown can reach any directory, disk or SSH host; the server
@@ -45,12 +41,8 @@ export function Recovery(props: RecoveryProps) {
   return (
     <Section title={t.recovery.title} about={t.recovery.about(newest.name)} actions={actions}>
       <Facts>
-        <Fact name={t.recovery.restoreCommand}>
-          <Command text={restoreCommand(props.system, newest, '')} />
-        </Fact>
-        <Fact name={t.recovery.copyCommand}>
-          <Command text={copyCommand(props.system, newest)} />
-        </Fact>
+        <Suggested label={t.recovery.restoreCommand} task="restore-file" system={newest.system} name={newest.uuid} />
+        <Suggested label={t.recovery.copyCommand} task="copy" system={newest.system} name={newest.uuid} />
       </Facts>
     </Section>
   );
@@ -67,7 +59,7 @@ function GetFile({ system, snapshots, onClose }: RecoveryProps & Closing) {
       {field}
       <TextField label={t.recovery.path} hint={t.recovery.pathHint} value={path} onChange={setPath} />
       <p className="hint">{t.recovery.downloadLimits}</p>
-      {snapshot && <Command text={restoreCommand(system, snapshot, path)} />}
+      {snapshot && <Suggested task="restore-file" system={system.name} name={snapshot.uuid} path={path} />}
     </Dialog>
   );
 }
@@ -75,6 +67,7 @@ function GetFile({ system, snapshots, onClose }: RecoveryProps & Closing) {
 function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
   const { t } = useMessages();
   const { snapshot, field } = useSnapshotChoice(t.kinds.snapshot, snapshots);
+  const address = useAddress();
   const pools = useStorage('pools').data?.filter(({ thin, uuid }) => thin && uuid !== snapshot?.poolUuid) ?? [];
   // No default: the user must choose the destination.
   const [chosen, setChosen] = useState('');
@@ -88,9 +81,9 @@ function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
       onClose={onClose}
     >
       {field}
-      <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, `${each.system}:${each.path}`])} />
+      <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, address(each.system, each.path)])} />
       <p className="hint">{t.recovery.otherTargets}</p>
-      {snapshot && <Command text={copyCommand(system, snapshot)} />}
+      {snapshot && <Suggested task="copy" system={system.name} name={snapshot.uuid} />}
     </PlanDialog>
   );
 }

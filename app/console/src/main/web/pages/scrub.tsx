@@ -7,6 +7,7 @@ import { useSession } from '../session.tsx';
 import type { Located } from '../storage.ts';
 import { at } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
+import { Suggested } from '../components/suggested.tsx';
 
 type Mode = Schemas['ScrubReport']['mode'];
 
@@ -29,6 +30,7 @@ export function ClearDiskErrors({ pool }: { pool: Located<Pool> }) {
     <Dialog title={t.changes.of(t.diskErrors.clear, pool.name)} action={t.diskErrors.clear} onClose={onClose} onDo={clear}>
       <p>{t.diskErrors.counts(reads, writes, flushes)}</p>
       <p>{t.diskErrors.about}</p>
+      <Suggested task="move-pool" system={pool.system} />
     </Dialog>
   );
   return reads + writes + flushes > 0 && <Opener label={t.diskErrors.clear} dialog={dialog} />;

@@ -13,7 +13,7 @@ import { Empty, Loaded, Page, Section } from '../components/page.tsx';
 import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, pathOf, useStorage, useSystem } from '../storage.ts';
+import { at, driveOf, find, pageOf, pathOf, useAddress, useStorage, useSystem } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { VolumeBackups } from './backups.tsx';
@@ -27,6 +27,7 @@ import { CreatePolicy } from './policies.tsx';
 import { PropertiesSection } from './properties.tsx';
 import { Recovery } from './recovery.tsx';
 import { fillOf, takenBytes, kindOf } from './volumes.tsx';
+import { Suggested } from '../components/suggested.tsx';
 
 interface Of {
   volume: Located<Volume>;
@@ -198,7 +199,7 @@ function Member({ descent: { volume, children }, current }: { descent: LineageNo
 
 function Access({ volume, system }: Of & { system: System }) {
   const { t } = useMessages();
-  const address = addressOf(system, volume);
+  const of = { system: system.name, name: volume.uuid };
   const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.storedName);
   const needsKey = volume.isEncrypted && volume.isUnlocked === null;
   const endpoint = served?.tcpUri?.startsWith('nbd:') ? served.tcpUri : volume.address;
@@ -206,23 +207,15 @@ function Access({ volume, system }: Of & { system: System }) {
     <Section title={t.volumes.access}>
       <Facts>
         <Fact name={t.volumes.forMachine}>
-          <Command text={endpoint ?? commandOn(system, `lumeo volume export ${address}`)} />
+          {endpoint ? <Command text={endpoint} /> : <Suggested task="export" {...of} />}
         </Fact>
         {endpoint && (
           <Fact name="QEMU">
-            <Command text={needsKey ? commandOn(system, `lumeo volume export ${address}`) : driveOf(endpoint, volume)} />
+            {needsKey ? <Suggested task="export" {...of} /> : <Command text={driveOf(endpoint, volume)} />}
           </Fact>
         )}
-        {isDirectory(system) && (
-          <Fact name={t.volumes.mount}>
-            <Command text={`lumeo volume mount ${address} /mnt${needsKey ? ' --key-file KEY' : ''}`} />
-          </Fact>
-        )}
-        {volume.isEncrypted && !volume.isSnapshot && (
-          <Fact name={t.volumes.changeKey}>
-            <Command text={commandOn(system, `lumeo volume change-key ${address} --key-file OLD --new-key-file NEW`)} />
-          </Fact>
-        )}
+        <Suggested label={t.volumes.mount} task="mount" {...of} />
+        {volume.isEncrypted && !volume.isSnapshot && <Suggested label={t.volumes.changeKey} task="change-key" {...of} />}
         {served && <Fact name={t.volumes.clients}>{served.clients.join(t.marks.list) || t.none}</Fact>}
       </Facts>
       {served && <LiveIo path={at(system.name, 'exports', served.name)} onWritten={reload} />}
@@ -234,12 +227,13 @@ const reload = (): Promise<void> => refresh('/systems/');
 
 function About({ volume }: Of) {
   const { t } = useMessages();
+  const address = useAddress();
   const encryption = volume.isUnlocked !== null && (volume.isUnlocked ? t.volumes.encrypted : t.volumes.locked);
   return (
     <Section title={t.volumes.facts}>
       <Facts>
         <Fact name={t.pool}>
-          <Link href={to('pools', volume.system, volume.poolUuid)}>{`${volume.system}:${volume.pool}`}</Link>
+          <Link href={to('pools', volume.system, volume.poolUuid)}>{address(volume.system, volume.pool)}</Link>
         </Fact>
         <Fact name={t.size}>{bytes(volume.sizeBytes)}</Fact>
         <Fact name={t.kind}>{t.held[kindOf(volume)] ?? volume.kind}</Fact>

@@ -8,7 +8,7 @@ import type { Column } from '../components/table.tsx';
 import { Table } from '../components/table.tsx';
 import { Timeline } from '../components/timeline.tsx';
 import type { Located } from '../storage.ts';
-import { pageOf, pathOf, useStorage } from '../storage.ts';
+import { pageOf, pathOf, useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { CreateVolume, TakeSnapshot, canSnapshot } from './changes.tsx';
 import { UnreachableHosts } from './hosts.tsx';
@@ -70,6 +70,7 @@ interface VolumesProps {
 
 export function Volumes({ volumes, isSnapshots = false, isPart = false }: VolumesProps) {
   const { t } = useMessages();
+  const address = useAddress();
   const poolSizes = new Map(useStorage('pools').data?.map(({ uuid, sizeBytes }) => [uuid, sizeBytes]));
   const counts = new Map<string, number>();
   for (const { name } of volumes) {
@@ -77,7 +78,7 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
   }
   // Narrow screens hide the origin column, which distinguishes snapshots with the same name.
   const nameOf = ({ name, path }: Volume): string => (counts.get(name) === 1 ? name : path.slice(path.lastIndexOf('/') + 1));
-  const whereOf = (each: Located<Volume>): string => `${each.system}:${each.pool}`;
+  const whereOf = (each: Located<Volume>): string => address(each.system, each.pool);
   const columns: (Column<Located<Volume>> | false)[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
     {

@@ -1,7 +1,9 @@
 package io.lumeo.cli;
 
+import io.lumeo.problem.Remedy;
 import io.lumeo.service.environment.StorageSystemSelector;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,6 +34,16 @@ public class CliConfigurationOptions {
 
   public StorageSystemSelector selector() {
     return StorageSystemSelector.of(directory, configuration);
+  }
+
+  /// Formats a suggested command that selects the same storage as these options.
+  public String command(Remedy remedy) {
+    return remedy.withDefaultOptions(commandOptions()).command();
+  }
+
+  /// The given options that select the storage and its configuration.
+  public List<String> commandOptions() {
+    return selector().arguments();
   }
 
   /// Whether the command only plans. Overridden by options that include `--dry-run`.

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
@@ -102,7 +103,8 @@ public record CliSession(ProcessEnvironment environment, CliConsole console, Sto
   public void warnIfNoPool(StorageSystemOptions options) {
     if (options.output().isHumanReadable() && !options.selector().selectsSystem()) {
       console.warn(
-          "no pool found; create one with 'lumeo up', or specify its directory with --dir");
+          "no pool found; create one with '%s', or specify its directory with --dir"
+              .formatted(RemedyAction.SERVE_POOL.of().command()));
     }
   }
 

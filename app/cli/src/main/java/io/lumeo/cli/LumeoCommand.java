@@ -1,10 +1,10 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.UndecodableTextException;
 import io.lumeo.common.text.UrlCredentialMasker;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.SizeChange;
 import io.lumeo.storage.naming.StorageAddress;
@@ -144,9 +144,16 @@ public final class LumeoCommand {
         .setUsageHelpWidth(USAGE_WIDTH)
         .setExecutionStrategy(LumeoCommand::execute)
         .setParameterExceptionHandler(lumeo.usageErrorHandler())
-        .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
+        .setExecutionExceptionHandler(
+            (e, failed, _) -> lumeo.fail(withTargetedRemedies(e, failed)));
     HelpLayout.applyTo(line);
     return line;
+  }
+
+  private static Exception withTargetedRemedies(Exception failure, CommandLine failed) {
+    return failure instanceof StorageException known
+        ? known.mapRemedies(new ErrorRemedyTargeter(failed.getCommandSpec())::applyTo)
+        : failure;
   }
 
   /// With `--help`, picocli ignores an unknown command, and would print the help of its group.
@@ -271,8 +278,8 @@ public final class LumeoCommand {
         CommandAliases.hint(parent, word).map(" (%s)"::formatted).orElse(guess(word, commands));
     if (suggestion.isEmpty() && parent.equals("lumeo snapshot")) {
       suggestion =
-          " (if it is a volume, take a snapshot with: lumeo snapshot create %s)"
-              .formatted(HumanFormat.shellQuote(word));
+          " (if it is a volume, take a snapshot with: %s)"
+              .formatted(RemedyAction.CREATE_SNAPSHOT.of(word).command());
     }
     return "unknown command '%s'%s".formatted(word, suggestion);
   }

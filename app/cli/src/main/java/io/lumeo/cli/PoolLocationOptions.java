@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Remedy;
 import io.lumeo.service.environment.EnvironmentVariables;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.PoolLocation;
@@ -48,11 +48,9 @@ public class PoolLocationOptions {
     isDefault = false;
   }
 
-  /// The `--dir` option for suggested commands; empty if the default is used.
-  public String directoryOption() {
-    return directory == null || isDefault
-        ? ""
-        : " --dir " + HumanFormat.shellQuote(directory.toString());
+  /// Formats a suggested command that selects the same pool as these options.
+  public String command(Remedy remedy) {
+    return remedy.withDefaultOptions(selector(null).arguments()).command();
   }
 
   /// Sets `--meta` from a positional parameter, unless that is null.

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.PrometheusRuleRenderer;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class CliCommandFormatterTest {
   @Test
@@ -31,6 +35,42 @@ class CliCommandFormatterTest {
         .isEqualTo("lumeo audit list --verb snapshot.copy");
     assertThat(RemedyAction.RESIZE_VOLUME.of("vg/data").command())
         .isEqualTo("lumeo volume resize vg/data");
+  }
+
+  @Test
+  void aCommandWithoutAnOptionForItsSystemGetsItAsAnArgument() {
+    assertThat(
+            RemedyAction.ATTACH_VOLUME
+                .of("vg/data")
+                .withOptions(List.of("--system", "db1", "--config", "/l.yaml"))
+                .command())
+        .isEqualTo("lumeo volume attach db1:vg/data --config /l.yaml");
+    assertThat(RemedyAction.SERVE_POOL.of().withOptions(List.of("--dir", "/p")).command())
+        .isEqualTo("lumeo up /p");
+  }
+
+  @Test
+  void theProgramIsNamedSoThatTheShellAndSudoFindIt(@TempDir Path bin) throws IOException {
+    var launcher = Files.createFile(bin.resolve("lumeo"));
+    assertThat(launcher.toFile().setExecutable(true)).isTrue();
+    var list = RemedyAction.LIST_VOLUMES.of();
+    var attach = RemedyAction.ATTACH_VOLUME.of("v");
+    var onPath = Map.of("PATH", bin.toString(), "LUMEO_DIR", "demo");
+
+    assertThat(format(list, launcher, 1000, Map.of())).isEqualTo(launcher + " volume list");
+    assertThat(format(list, launcher, 1000, onPath)).isEqualTo("lumeo volume list");
+    assertThat(format(attach, launcher, 0, onPath)).isEqualTo("lumeo volume attach v");
+    assertThat(format(attach, launcher, 1000, onPath))
+        .isEqualTo("sudo %s volume attach v --dir demo", launcher);
+    assertThat(format(list, launcher, 0, Map.of("SUDO_UID", "1000"))).startsWith("sudo ");
+    assertThat(format(list, launcher, 998, Map.of())).as("a service's user").startsWith("sudo ");
+  }
+
+  private static String format(
+      Remedy remedy, Path launcher, int uid, Map<String, String> variables) {
+    var invocation =
+        ProgramInvocation.of(launcher, uid, name -> Optional.ofNullable(variables.get(name)));
+    return new CliCommandFormatter(invocation).format(remedy);
   }
 
   @Test

@@ -760,7 +760,7 @@ class CommandsTest {
     };
 
     assertThat(at(where, "pool", "create", "--data-size", "64M", "--block-size", "1M").out())
-        .contains("serve it with 'lumeo up' and the same --meta and --data or add a volume");
+        .contains("serve it with 'lumeo up --meta ");
     assertThat(at(where, "volume", "create", "v", "1G").exitCode()).isZero();
     assertThat(at(where, "volume", "list").out()).contains("v     volume");
     fails(

@@ -63,7 +63,7 @@ class PoolCheckCommandTest {
     assertThat(outcome.err()).isEmpty();
     assertThat(outcome.out())
         .startsWith("metadata block %d is damaged: checksum mismatch ".formatted(block))
-        .contains("; its subtree was skipped\ndamaged: run 'lumeo pool repair --dry-run'")
+        .contains("; its subtree was skipped\ndamaged: run 'lumeo pool repair --dry-run ")
         .hasLineCount(2);
     assertThat(outcome.exitCode()).isEqualTo(14);
   }
@@ -223,11 +223,11 @@ class PoolCheckCommandTest {
   @Test
   void adviceNamesThePoolAndTheNextStep() throws IOException {
     metadata.damageFirstLeaf();
-    assertThat(lumeo.run("pool", "check").out()).contains("with --dir " + directory);
+    assertThat(lumeo.run("pool", "check").out()).contains("--dry-run --dir " + directory);
     assertThat(lumeo.run("pool", "check", metadata.path().toString()).out())
-        .contains("its --meta and --data");
+        .contains("--meta %s --data FILE'".formatted(metadata.path()));
     Files.delete(metadata.path());
-    assertThat(lumeo.run("volume", "list").err()).contains("'lumeo pool restore'");
+    assertThat(lumeo.run("volume", "list").err()).contains("'lumeo pool restore DUMP");
     assertThat(lumeo.run("pool", "restore", directory.toString()).err()).contains("is a directory");
   }
 

@@ -11,6 +11,7 @@ import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.LastValidConfiguration;
 import io.lumeo.service.config.PoolConfigFiles;
@@ -70,8 +71,14 @@ final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
         && lastValid().hasServed(directory.get())) {
       throw new StorageException.NotFound(
           ("the pool in %s has vanished; mount its disk, or if the pool is gone permanently, create"
-                  + " an empty one with 'lumeo pool create --dir %1$s' as user %s")
-              .formatted(directory.get(), System.getProperty("user.name")));
+                  + " an empty one with '%s' as user %s")
+              .formatted(
+                  directory.get(),
+                  RemedyAction.CREATE_POOL
+                      .of()
+                      .withOptions(List.of("--dir", directory.get().toString()))
+                      .command(),
+                  System.getProperty("user.name")));
     }
     return configuration;
   }

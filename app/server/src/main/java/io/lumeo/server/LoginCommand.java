@@ -3,9 +3,9 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.host.StorageDirectories;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.PoolDirectoryLocator;
@@ -59,9 +59,11 @@ final class LoginCommand implements Callable<Integer> {
   /// `lumeo up` creates a pool if none exists.
   private static String howToStart(Path dir) {
     if (StorageDirectories.containsPool(dir)) {
-      return "start one with 'lumeo up %s'".formatted(HumanFormat.shellQuote(dir.toString()));
+      return "start one with '%s'".formatted(RemedyAction.SERVE_POOL.of(dir).command());
     }
-    return Files.exists(dir) ? "start its server" : "create a pool with 'lumeo up'";
+    return Files.exists(dir)
+        ? "start its server"
+        : "create a pool with '%s'".formatted(RemedyAction.SERVE_POOL.of().command());
   }
 
   /// `lumeo up --config` keeps its token with its pool, or with its state if it serves no pool.

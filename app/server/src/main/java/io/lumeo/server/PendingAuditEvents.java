@@ -1,12 +1,12 @@
 package io.lumeo.server;
 
-import io.lumeo.accounts.AccountService;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.service.environment.LocalUser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ final class PendingAuditEvents {
   /// Adds an action of the owner on the pool.
   void addPoolChange(String verb, AuditResult result, String description) {
     add(
-        new AuditIntent(AccountService.OWNER, "local", verb, "", List.of("pools/pool")),
+        new AuditIntent(LocalUser.current().actor(), "local", verb, "", List.of("pools/pool")),
         result,
         description);
   }

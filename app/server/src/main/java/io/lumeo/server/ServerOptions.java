@@ -5,6 +5,7 @@ import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.ListenAddress;
 import io.lumeo.host.PoolReference;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -119,7 +120,8 @@ public record ServerOptions(
       throw new StorageException.Unsupported(
           "cannot serve %s on %s without TLS; listen on 127.0.0.1,"
                   .formatted(what, address.getAddress().getHostAddress())
-              + " or configure a certificate for 'lumeo up --config'");
+              + " or configure a certificate for '%s'"
+                  .formatted(RemedyAction.SERVE_CONFIGURATION.of().command()));
     }
   }
 

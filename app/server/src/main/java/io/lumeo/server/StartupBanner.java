@@ -1,9 +1,13 @@
 package io.lumeo.server;
 
 import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.ProgramInvocation;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.pools.ThinPoolView;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.server.CommandSuggestionService;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
@@ -17,31 +21,26 @@ import java.util.stream.Stream;
 final class StartupBanner {
   private final LumeoServer server;
   private final Path directory;
-  private final String lumeo;
+  private final ProgramInvocation invocation = ProgramInvocation.current();
 
   /// @param directory as the user wrote it
-  /// @param lumeo how the user calls the command
-  StartupBanner(LumeoServer server, Path directory, String lumeo) {
+  StartupBanner(LumeoServer server, Path directory) {
     this.server = server;
     this.directory = directory;
-    this.lumeo = lumeo;
   }
 
   String text() throws IOException {
     var pool = server.volumes().pool();
-    var volume =
-        server.volumes().list().stream()
-            .filter(PoolNbdExports::isListed)
-            .map(ThinVolume::name)
-            .findFirst();
+    var volume = server.volumes().list().stream().filter(PoolNbdExports::isListed).findFirst();
     return pool(pool)
         + "\n"
-        + nbd(volume.orElse("NAME"))
-        + "REST   http://%s/api/v1/  (token: %s)\n".formatted(rest(), token())
+        + nbd(volume.map(ThinVolume::name).orElse("NAME"))
+        + "REST   http://%s/api/v1/systems  (token: %s)\n"
+            .formatted(rest(), directory.resolve("token"))
         + console()
         + lowSpaceWarning(pool)
         + tcpWarning()
-        + (volume.isPresent() ? tryNext(volume.get()) : noVolumeHint())
+        + (volume.isPresent() ? tryNext(volume.get(), pool.readOnly()) : noVolumeHint())
         + "\nCtrl-C stops the server.";
   }
 
@@ -143,25 +142,37 @@ final class StartupBanner {
         .orElse("");
   }
 
-  private String tryNext(String volume) {
+  private String tryNext(ThinVolume volume, boolean readOnly) throws IOException {
+    var name = volume.name();
     var lines = new ArrayList<String>();
     server
-        .socketUri(volume)
-        .or(() -> server.tcpUri(volume))
-        .ifPresent(uri -> lines.add("nbdinfo '%s'".formatted(uri)));
-    lines.add("%s volume list%s".formatted(lumeo, dirOption()));
-    if (server.nbdSocket().isPresent()) {
-      lines.add("sudo %s volume mount %s /mnt --fs ext4%s".formatted(lumeo, volume, dirOption()));
+        .socketUri(name)
+        .or(() -> server.tcpUri(name))
+        .filter(_ -> invocation.isInstalled("nbdinfo"))
+        .ifPresent(
+            uri -> lines.add(invocation.withOwnAccess("nbdinfo " + HumanFormat.shellQuote(uri))));
+    lines.add(command(RemedyAction.LIST_VOLUMES.of()));
+    boolean isBlank =
+        server.volumes().volumes().isUnmapped(name) && volume.externalOrigin() == null;
+    if (server.nbdSocket().isPresent() && !(isBlank && readOnly)) {
+      lines.add(command(CommandSuggestionService.mount(name, name, isBlank)));
     }
-    if (server.nbdAddress().filter(it -> !it.getAddress().isLoopbackAddress()).isPresent()) {
+    if (!readOnly) {
+      if (server.nbdAddress().filter(it -> !it.getAddress().isLoopbackAddress()).isPresent()) {
+        lines.add(command(RemedyAction.GRANT_TO_CLIENT.of(name, "host1", "host1")));
+      }
+      lines.add(command(RemedyAction.CREATE_SNAPSHOT.of(name)));
+    }
+    if (invocation.isInstalled("curl")) {
+      var token = HumanFormat.shellQuote(absoluteDirectory().resolve("token").toString());
+      var url = "http://%s/api/v1/systems/_own/volumes".formatted(rest());
       lines.add(
-          "%s volume grant %s --client host1 --credentials host1%s"
-              .formatted(lumeo, volume, dirOption()));
+          "curl -H \"Authorization: Bearer $(%s)\" %s"
+              .formatted(invocation.withOwnAccess("cat " + token), HumanFormat.shellQuote(url)));
     }
-    lines.add("%s snapshot create %s before%s".formatted(lumeo, volume, dirOption()));
-    lines.add(
-        "curl -H \"Authorization: Bearer $(cat %s)\" http://%s/api/v1/systems/_own/volumes"
-            .formatted(token(), rest()));
+    if (server.initialLoginLink().isPresent()) {
+      lines.add(command(RemedyAction.LOG_IN.of()));
+    }
     return "\nTry next, in another terminal:\n  " + String.join("\n  ", lines) + "\n";
   }
 
@@ -169,21 +180,21 @@ final class StartupBanner {
     return """
 
     There is no volume yet; in another terminal:
-      %s volume create vol0 10G%s
+      %s
     """
-        .formatted(lumeo, dirOption());
+        .formatted(command(RemedyAction.CREATE_VOLUME.of(ServerOptions.FIRST_VOLUME, "10G")));
   }
 
   private String rest() {
     return SocketAddressFormatter.format(server.restAddress());
   }
 
-  private Path token() {
-    return directory.resolve("token");
+  /// Another terminal may have another working directory.
+  private String command(Remedy remedy) {
+    return remedy.withOptions(List.of("--dir", absoluteDirectory().toString())).command();
   }
 
-  /// Omitted for the default directory.
-  private String dirOption() {
-    return directory.equals(Path.of("lumeo-data")) ? "" : " --dir " + directory;
+  private Path absoluteDirectory() {
+    return directory.toAbsolutePath().normalize();
   }
 }

@@ -5,6 +5,7 @@ import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.host.ShutdownUnmounter;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
@@ -73,8 +74,8 @@ final class SystemServiceCommands {
     var host = LibvirtHostService.ofHost().prepare(serverSocket(), gatewaySocket(), allowFreeze);
     host.changedFiles().forEach(file -> console.print("wrote %s%n".formatted(file)));
     console.print(
-        "this host is prepared for libvirt; give a volume to its guests with:%n  lumeo volume grant VOLUME --user %s%n"
-            .formatted(host.user()));
+        "this host is prepared for libvirt; give a volume to its guests with:%n  %s%n"
+            .formatted(RemedyAction.GRANT_TO_USER.of("", host.user()).command()));
   }
 
   @Command(

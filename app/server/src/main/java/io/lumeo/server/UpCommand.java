@@ -171,11 +171,7 @@ final class UpCommand implements Callable<Integer> {
         var server = LumeoServer.start(options(), agent, supervisor)) {
       supervisor.supervise("log", log::check).awaitFirstRun();
       serveUntilStopped(
-          server,
-          agent,
-          new StartupBanner(server, directory, console.command()).text(),
-          supervisor,
-          output);
+          server, agent, new StartupBanner(server, directory).text(), supervisor, output);
     }
     output.write("stopped: the pool is committed and closed");
   }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,35 @@ class BackupApiTest {
   @AfterEach
   void stop() throws Exception {
     server.close();
+  }
+
+  @Test
+  void addingARepositoryInThePoolsDirectoryReturnsAWarning() throws Exception {
+    var request =
+        Map.of(
+            "name",
+            "inside",
+            "address",
+            directory.resolve("inside").toString(),
+            "password",
+            "secret");
+
+    assertThat(server.own("POST", REPOSITORIES, Json.writeString(request)).field("warning"))
+        .contains("is in the pool's directory");
+  }
+
+  @Test
+  void aRemedyInAnErrorNamesThePool() throws Exception {
+    server.own("DELETE", "/api/v1/systems/local/volumes/vol0", "");
+
+    assertThat(
+            server
+                .own(
+                    "POST",
+                    "/api/v1/systems/local/snapshots",
+                    "{\"name\": \"s\", \"origin\": \"vol0\"}")
+                .field("detail"))
+        .contains("'lumeo trash restore vol0 --dir %s'".formatted(directory));
   }
 
   @Test

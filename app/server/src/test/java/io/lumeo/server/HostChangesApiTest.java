@@ -11,6 +11,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.HostConnector;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -313,12 +314,12 @@ class HostChangesApiTest {
 
     assertThat(api.list("/audit?verb=snapshot.create"))
         .singleElement()
-        .satisfies(line -> assertThat(line).containsEntry("object", "home-now"));
+        .satisfies(line -> assertThat(line).containsEntry("object", "home@home-now"));
     assertThat(api.list("/audit?verb=volume.trim"))
         .singleElement()
         .satisfies(line -> {
           assertThat(line)
-              .containsEntry("actor", "owner")
+              .containsEntry("actor", LocalUser.current().actor())
               .containsEntry("via", "127.0.0.1")
               .containsEntry("object", "home");
           assertThat(String.valueOf(line.get("commands"))).contains("fstrim");
@@ -407,7 +408,7 @@ class HostChangesApiTest {
     assertThat(Files.readAllLines(directory.resolve("audit.jsonl")))
         .filteredOn(line -> line.contains("volume.create"))
         .hasSize(2)
-        .allMatch(line -> line.contains("\"owner\""));
+        .allMatch(line -> line.contains("\"source\":\"127.0.0.1\""));
   }
 
   @Test

@@ -515,7 +515,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
     try (var server = LumeoServer.start(options(files, new PoolFormatOptions()))) {
       write(server, "vol0", 3);
-      assertThat(new StartupBanner(server, directory, "lumeo").text())
+      assertThat(new StartupBanner(server, directory).text())
           .contains(" in " + files.metadata() + " and " + files.data() + ".");
       assertThat(RunningServerInfo.find(directory)).isPresent();
     }
@@ -553,7 +553,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       assertThatThrownBy(
               () -> server.volumes().volumes().createVolume("v", 1 << 20, Set.of(), null, null))
           .isInstanceOf(StorageException.ReadOnly.class);
-      assertThat(new StartupBanner(server, directory, "lumeo").text()).contains("served read-only");
+      assertThat(new StartupBanner(server, directory).text()).contains("served read-only");
     }
     try (var server = start()) {
       assertThat(server.volumes().pool().readOnly()).isFalse();
@@ -677,7 +677,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     try (var server = LumeoServer.start(options(directory, free, free))) {
       assertThat(server.tcpUri("vol0").orElseThrow())
           .isEqualTo("nbd://[::1]:%d/vol0".formatted(tcp(server).getPort()));
-      assertThat(new StartupBanner(server, directory, "lumeo").text())
+      assertThat(new StartupBanner(server, directory).text())
           .contains("REST   http://[::1]:%d/api/v1/".formatted(server.restAddress().getPort()));
       assertThat(RunningServerInfo.find(directory)).isPresent();
     }
@@ -703,7 +703,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       var export = server.volumes().exports().getFirst();
       assertThat(export.uri() != null).isEqualTo(unix);
       assertThat(export.tcpUri() != null).isEqualTo(tcp);
-      var text = new StartupBanner(server, directory, "lumeo").text();
+      var text = new StartupBanner(server, directory).text();
       assertThat(text.contains("every user of this machine can use it")).isEqualTo(tcp);
       assertThat(text.contains("volume mount")).isEqualTo(unix);
       assertThat(text.contains("NBD    not served (--nbd none)")).isEqualTo(!unix && !tcp);
@@ -888,30 +888,24 @@ class LumeoServerTest extends LumeoServerTestBase {
     long bytes = less ? 2 * directory.toFile().getUsableSpace() : 1 << 20;
     var format = format("--data-size=" + bytes, "--meta-size=16M", "--block-size=1M");
     try (var server = LumeoServer.start(options(PoolFiles.in(directory), format))) {
-      var text = new StartupBanner(server, directory, "lumeo").text();
+      var text = new StartupBanner(server, directory).text();
 
       assertThat(text.lines().anyMatch(line -> line.matches("The disk has only .+ free[.] .+")))
           .isEqualTo(less);
     }
     try (var server = start()) {
-      assertThat(new StartupBanner(server, directory, "lumeo").text().contains("The disk has"))
+      assertThat(new StartupBanner(server, directory).text().contains("The disk has"))
           .isEqualTo(less);
     }
   }
 
   @Test
-  void theWelcomeHasCommandsThatCanBeCopied() throws Exception {
+  void theWelcomeNamesThePoolInEachCommand() throws Exception {
     try (var server = start()) {
-      var text = new StartupBanner(server, directory, "bin/lumeo").text();
-
-      assertThat(text)
+      assertThat(new StartupBanner(server, directory).text())
           .contains("Created a pool of ")
-          .contains("nbdinfo '" + server.socketUri("vol0").orElseThrow() + "'")
-          .contains("bin/lumeo snapshot create vol0 before --dir " + directory)
-          .contains(
-              "http://127.0.0.1:"
-                  + server.restAddress().getPort()
-                  + "/api/v1/systems/_own/volumes");
+          .contains("lumeo volume mount vol0 /mnt/vol0 --fs ext4 --dir " + directory)
+          .contains("lumeo snapshot create vol0 --dir " + directory);
     }
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.TestTimeouts;
@@ -258,7 +259,9 @@ class OperationsApiTest {
     assertThat(get("/audit?verb=policy.run"))
         .isNotEmpty()
         .allSatisfy(line ->
-            assertThat(line).containsEntry("actor", "owner").containsEntry("via", "127.0.0.1"));
+            assertThat(line)
+                .containsEntry("actor", LocalUser.current().actor())
+                .containsEntry("via", "127.0.0.1"));
     assertThat(get("/audit?verb=snapshot.create&actor=policy:nightly")).isNotEmpty();
   }
 
@@ -413,7 +416,7 @@ class OperationsApiTest {
     assertThat((long) field(changed, "version")).isEqualTo(version + 1);
     assertThat(get("/configuration/versions").getFirst())
         .containsEntry("number", version + 1)
-        .containsEntry("author", "owner")
+        .containsEntry("author", LocalUser.current().name())
         .containsEntry("comment", "a test");
     assertThat(
             (String)
@@ -432,7 +435,7 @@ class OperationsApiTest {
   void ownerLogsInByOneTimeLinkAndActionsAreAudited() throws Exception {
     var link = server().initialLoginLink().orElseThrow();
     var code = link.replace("/?link=", "");
-    assertThat(new StartupBanner(server(), directory, "lumeo").text())
+    assertThat(new StartupBanner(server(), directory).text())
         .contains("\nWEB    http://127.0.0.1:");
     var in = send("POST", "/session", "{\"link\": \"%s\"}".formatted(code));
     assertThat(object(json(in, 200))).containsEntry("role", "administrator").containsKey("csrf");
@@ -446,7 +449,7 @@ class OperationsApiTest {
         "{\"name\": \"written-down\", \"sizeBytes\": 1048576}",
         200);
     assertThat(get("/audit?verb=volume.create").getFirst())
-        .containsEntry("actor", "owner")
+        .containsEntry("actor", LocalUser.current().actor())
         .containsEntry("via", "127.0.0.1")
         .containsEntry("result", "done");
     assertThat(get("/audit?verb=volume.create").getFirst().get("after"))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.HostSettings.LumeoPool;
+import io.lumeo.service.environment.LocalUser;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -78,7 +79,7 @@ class PoolDirectoryConfigTest {
         .filteredOn(line -> line.contains("\"snapshot.hold\""))
         .singleElement()
         .asString()
-        .contains("\"owner\"", "on behalf of uid:", "monday by anna");
+        .contains("\"actor\":\"%s\"".formatted(LocalUser.current().actor()), "monday by anna");
     assertThat(record).noneMatch(line -> line.contains("\"snapshot.tag\""));
     assertThat(record)
         .filteredOn(line -> line.contains("\"snapshot.create\""))

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,17 @@ public abstract sealed class StorageException extends IOException
       case InterruptedIOException _ -> new Cancelled(text);
       default -> new CommandFailed(text, failure, remedies);
     };
+  }
+
+  /// Returns an exception of the same type in which `mapper` has replaced each remedy.
+  public StorageException mapRemedies(UnaryOperator<Remedy> mapper) {
+    var remedies = problem.remedies().stream().map(mapper).toList();
+    if (remedies.equals(problem.remedies())) {
+      return this;
+    }
+    var copy = withMessage(problem.detail(), remedies.toArray(Remedy[]::new));
+    copy.setStackTrace(getStackTrace());
+    return copy;
   }
 
   private StorageException withMessage(String text, Remedy[] remedies) {

@@ -60,7 +60,9 @@ public final class TrustedDirectory implements Closeable {
   private static final int MAX_LINKS = 40;
 
   private static final int ROOT_UID = 0;
-  private static final int CALLER_UID = callerUid();
+
+  /// The user ID of this process.
+  public static final int CALLER_UID = callerUid();
 
   private final Path path;
   private final SecureDirectoryStream<Path> directory;
@@ -219,6 +221,11 @@ public final class TrustedDirectory implements Closeable {
   /// The name of its owner, if that is neither the caller nor root.
   public Optional<String> foreignOwner() {
     return isCallerOrRoot(status.uid()) ? Optional.empty() : Optional.of(status.ownerName());
+  }
+
+  /// The user ID of the directory's owner.
+  public int ownerUid() {
+    return status.uid();
   }
 
   /// Whether users other than the caller and root can create files in it.

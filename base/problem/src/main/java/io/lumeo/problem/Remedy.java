@@ -100,6 +100,11 @@ public record Remedy(
     return action.isBuiltIn() ? new Remedy(kind, action, arguments, others, instruction) : this;
   }
 
+  /// A copy with these options, unless it has its own.
+  public Remedy withDefaultOptions(List<String> defaults) {
+    return options.isEmpty() ? withOptions(defaults) : this;
+  }
+
   public Remedy withArgument(String name, Object value) {
     var all = new TreeMap<>(arguments);
     all.put(name, value.toString());

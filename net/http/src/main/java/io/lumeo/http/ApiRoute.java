@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +30,7 @@ public final class ApiRoute {
 
   private final String method;
   private final String template;
-  private final RouteHandler handler;
+  private RouteHandler handler;
   private final List<String> segments;
   private final String summary;
 
@@ -171,6 +172,12 @@ public final class ApiRoute {
   /// body][ApiResponse#withRecordable].
   public ApiRoute audited() {
     isAuditedRead = true;
+    return this;
+  }
+
+  /// Replaces the handler by a wrapper of it.
+  public ApiRoute wrap(UnaryOperator<RouteHandler> wrapper) {
+    handler = wrapper.apply(handler);
     return this;
   }
 

@@ -41,6 +41,9 @@ public record AuditEntry(
   /// The prefix of an intent's verb: `begin.snapshot.create` for `snapshot.create`.
   public static final String BEGIN = "begin.";
 
+  /// The key in [#before] for the name of a snapshot's volume.
+  public static final String ORIGIN_NAME = "volumeName";
+
   /// An entry with only the required fields.
   public static AuditEntry of(
       String actor, String source, String verb, AuditResult result, String reason) {
@@ -60,9 +63,21 @@ public record AuditEntry(
         reason);
   }
 
-  /// The system and the reason, for display: `db1: hourly run`.
+  /// The system and the reason, for display: `db1: hourly run`. It omits `local`, which is the
+  /// default name of both a pool and this host's LVM.
   public String message() {
-    return system.isEmpty() ? reason : system + ": " + reason;
+    return system.isEmpty() || system.equals("local") ? reason : system + ": " + reason;
+  }
+
+  /// The name of the object that was changed or created, with its volume if it is a snapshot:
+  /// `db@monday`. Empty if the entry has no name.
+  public Optional<String> objectName() {
+
+    var volume =
+        before.get(
+            verb.equals("snapshot.create") && after.containsKey("name") ? "name" : ORIGIN_NAME);
+    return Optional.ofNullable(after.getOrDefault("name", before.get("name")))
+        .map(name -> volume == null || verb.endsWith(".clone") ? name : volume + "@" + name);
   }
 
   /// Returns a copy with these targets and decision hash.

@@ -255,9 +255,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
       if (configuration.repositories().stream().noneMatch(named -> named.name().equals(name))) {
         throw new StorageException.NotFound(
             "no repository is named '%s'".formatted(ConfigErrorText.sanitize(name)),
-            RemedyAction.ADD_REPOSITORY
-                .of()
-                .withInstruction("add it with '{command} NAME ADDRESS'"));
+            RemedyAction.ADD_REPOSITORY.of().withInstruction("add it with '{command}'"));
       }
       var entry = Map.of("name", name);
       all.add(

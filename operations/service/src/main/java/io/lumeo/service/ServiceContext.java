@@ -9,6 +9,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.problem.Remedy;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
@@ -120,9 +121,13 @@ public interface ServiceContext {
   String displayName(VolumeNameResolver names, Volume volume);
 
   /// The options that make a remedy's command select the same system.
-  ///
-  /// @throws IOException if the pool file options are incomplete
-  List<String> commandOptions() throws IOException;
+  List<String> commandOptions();
+
+  /// The command line of a remedy that a warning or result suggests. Those of errors get their
+  /// options from the CLI or the API.
+  default String command(Remedy remedy) {
+    return remedy.withDefaultOptions(commandOptions()).command();
+  }
 
   /// The configuration of the default system, which must exist.
   default Configuration configuration() throws IOException {

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Verifies that only the CLI formats command lines and that no code matches on Lumeo's own
@@ -16,18 +15,49 @@ import org.junit.jupiter.api.Test;
 class ProblemsAreDataTest {
   private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^\\s*//.*");
 
+  /// An annotation's arguments, which may have two levels of parentheses and any text in strings.
+  private static final Pattern ANNOTATION =
+      Pattern.compile(
+          "@(Command|Option|Parameters)\\((?:\"(?:[^\"\\\\]|\\\\.)*+\"|[^()\"]|\\([^()]*+\\))*+\\)");
+
+  private static final String COMMAND_LINE =
+      "(?<![\\w/=])lumeo [a-z\"%-]|'lumeo\"|add\\(\"lumeo\"\\)|of\\(\"lumeo\", \"[a-z]|of\\(List.of\\(\"lumeo\"|console\\.command\\(\\)";
+
+  /// Help texts may show commands. Everything else suggests one as a `Remedy`, which gets the
+  /// program's path, `sudo` and the options that it needs.
   @Test
-  void onlyTheCliSpellsCommandLines() throws IOException {
-    assertThat(sourcesMatching("(?<![\\w/=])lumeo [a-z\"-]|add\\(\"lumeo\"\\)"))
-        .filteredOn(file ->
-            Stream.of("app/cli", "app/server", "quality")
-                .noneMatch(
-                    module -> file.startsWith(ProductionCode.ROOT.resolve(module).normalize())))
+  void onlyTheFormatterSpellsCommandLines() throws IOException {
+    assertThat(sourcesMatching(COMMAND_LINE))
+        .filteredOn(file -> !file.startsWith(ProductionCode.ROOT.resolve("quality").normalize()))
         .map(ProblemsAreDataTest::className)
-        .isNotEmpty()
-        .isSubsetOf(
+        .containsExactlyInAnyOrder(
+            // Help: they name commands in reply to a usage error.
+            "CommandAliases",
+            "ExitCode",
+            "LumeoCommand",
+            // The steps of a plan, which Lumeo itself runs.
+            "CliPoolCommandFormatter",
+            // They start the program.
+            "NodeProcessSupervisor",
+            "SystemServiceCommands",
+
             // Magic strings of file formats.
             "VolumeCatalog");
+  }
+
+  @Test
+  void theConsoleGetsCommandLinesFromTheServer() throws IOException {
+    var command = Pattern.compile("(?<![\\w/=.-])lumeo [a-z$-]");
+    var found = new ArrayList<String>();
+    try (var files = Files.walk(ProductionCode.ROOT.resolve("app/console/src/main/web"))) {
+      for (var file : files.filter(it -> it.toString().matches(".*\\.tsx?")).toList()) {
+        if (command.matcher(Files.readString(file).replaceAll("(?s)/\\*.*?\\*/", "")).find()) {
+          found.add(file.getFileName().toString());
+        }
+      }
+    }
+    // The server does not tell an unauthenticated client its directory.
+    assertThat(found).containsExactly("sign-in.tsx");
   }
 
   @Test
@@ -57,7 +87,8 @@ class ProblemsAreDataTest {
     var pattern = Pattern.compile(regex);
     var found = new ArrayList<Path>();
     for (var file : ProductionCode.sourceFiles()) {
-      if (pattern.matcher(COMMENT_LINE.matcher(Files.readString(file)).replaceAll("")).find()) {
+      var code = COMMENT_LINE.matcher(Files.readString(file)).replaceAll("");
+      if (pattern.matcher(ANNOTATION.matcher(code).replaceAll("")).find()) {
         found.add(file);
       }
     }

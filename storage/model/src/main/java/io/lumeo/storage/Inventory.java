@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -185,6 +186,14 @@ public record Inventory(
   public String nameOf(Volume volume) {
     return pool(volume.pool()).map(pool -> rootPool(pool).name() + "/").orElse("")
         + volume.storedName();
+  }
+
+  /// The name of a snapshot's volume; empty for a volume, or if this inventory lacks it.
+  public Optional<String> originNameOf(Volume snapshot) {
+    return Optional.ofNullable(snapshot.origin())
+        .filter(_ -> snapshot.isSnapshot())
+        .flatMap(this::volume)
+        .map(origin -> VolumeTags.trashedNameIn(origin.tags()).orElse(origin.name()));
   }
 
   /// As [#nameOf(Volume)], but `vg0/home@monday` for a snapshot that is stored under an alias.

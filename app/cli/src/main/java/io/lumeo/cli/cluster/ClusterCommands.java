@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.cluster.SelectedCluster;
@@ -476,7 +477,7 @@ public final class ClusterCommands {
     var report =
         new ClusterProgressPoller(options, printer)
             .until(() -> cluster.restore(excluded), RestoreReportFormatter::remaining);
-    printer.document(report, () -> RestoreReportFormatter.print(report, printer));
+    printer.document(report, () -> RestoreReportFormatter.print(report, printer, options::command));
   }
 
   @Command(
@@ -550,7 +551,10 @@ public final class ClusterCommands {
     if (!result.isComplete()) {
       throw new StorageException.CommandFailed(
           result.problems().isEmpty()
-              ? "some files are lost, so the segments are kept; delete each lost version with 'lumeo client delete ID --now' and retry, or delete the segments with 'lumeo cluster discard'"
+              ? "some files are lost, so the segments are kept; delete each lost version with '%s' and retry, or delete the segments with '%s'"
+                  .formatted(
+                      options.command(RemedyAction.DELETE_FILES.of()),
+                      options.command(RemedyAction.DISCARD_ORPHAN.of()))
               : "the recovery is incomplete, so the segments are kept; resolve the listed problems, and retry");
     }
     if (discard && !dryRun && !result.segments().isEmpty()) {

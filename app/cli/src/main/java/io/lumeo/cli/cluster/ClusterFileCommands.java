@@ -45,7 +45,8 @@ public final class ClusterFileCommands {
   void status(@Mixin ClusterOptions options) throws IOException {
     var status = files(options, false).status();
     var printer = session.printer(options);
-    printer.document(status, () -> FileCommandOutputFormatter.status(status, printer));
+    printer.document(
+        status, () -> FileCommandOutputFormatter.status(status, printer, options::command));
   }
 
   @Command(
@@ -184,7 +185,8 @@ public final class ClusterFileCommands {
       throws IOException {
     var verified = files(options, false).verify(name);
     var printer = session.printer(options);
-    printer.document(verified, () -> FileCommandOutputFormatter.verified(verified, printer));
+    printer.document(
+        verified, () -> FileCommandOutputFormatter.verified(verified, printer, options::command));
     if (verified.flaws().stream().anyMatch(DamagedFileRange::damaged)) {
       return ExitCode.DAMAGED.code();
     }

@@ -7,6 +7,7 @@ import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.cluster.ClusterFileService.FileStoreStatus;
 import io.lumeo.service.cluster.ClusterFileService.FileVerificationResult;
@@ -14,6 +15,7 @@ import io.lumeo.service.cluster.FileInfoFormatter;
 import io.lumeo.service.cluster.FileListRequest.FileListRow;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.function.Function;
 
 /// Formats the output of `lumeo client`.
 final class FileCommandOutputFormatter {
@@ -54,7 +56,8 @@ final class FileCommandOutputFormatter {
 
   private FileCommandOutputFormatter() {}
 
-  static void status(FileStoreStatus status, ResultPrinter printer) {
+  static void status(
+      FileStoreStatus status, ResultPrinter printer, Function<Remedy, String> commands) {
     var reason = status.healthReason().isEmpty() ? "" : ": " + status.healthReason();
     printer.line("health:    " + JsonRecordMapper.enumName(status.health()) + reason);
     var files = status.files();
@@ -72,7 +75,7 @@ final class FileCommandOutputFormatter {
             "retained:  at least %s in the trash, old versions and uploads; to free trash and garbage: %s"
                 .formatted(
                     ByteSize.format(files.minRetainedBytes()),
-                    RemedyAction.FREE_FILE_SPACE.of().command()));
+                    commands.apply(RemedyAction.FREE_FILE_SPACE.of())));
       }
       printer.line("memory:    about " + ByteSize.format(files.memoryBytes()) + " in each master");
     }
@@ -86,7 +89,8 @@ final class FileCommandOutputFormatter {
             FileInfoFormatter.count(files.segments(), "segment"));
   }
 
-  static void verified(FileVerificationResult verified, ResultPrinter printer) {
+  static void verified(
+      FileVerificationResult verified, ResultPrinter printer, Function<Remedy, String> commands) {
     if (verified.flaws().isEmpty()) {
       printer.line(FileInfoFormatter.of(verified.file()) + " passed verification");
     } else {
@@ -103,8 +107,8 @@ final class FileCommandOutputFormatter {
       }
       if (verified.flaws().stream().anyMatch(defect -> !defect.silent())) {
         printer.line(
-            "The cluster repairs the data from the remaining replicas or fragments; 'lumeo"
-                + " cluster status' shows the progress.");
+            "The cluster repairs the data from the remaining replicas or fragments; '%s' shows the progress."
+                .formatted(commands.apply(RemedyAction.SHOW_CLUSTER.of())));
       }
       if (verified.unrepaired().isEmpty()
           && verified.rewritten().size()

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.cluster.ClusterService;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
                                 .map(left -> HumanFormat.count(left, "extent"))
                                 .orElse("extents"))),
         "%s is empty; stop it, then run: %s"
-            .formatted(node, options.command("cluster", "remove", node)));
+            .formatted(node, options.command(RemedyAction.REMOVE_NODE.of(node))));
   }
 
   void resume(String node) throws IOException {

@@ -5,10 +5,13 @@ import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Formats the report of a metadata restore.
 final class RestoreReportFormatter {
@@ -39,7 +42,8 @@ final class RestoreReportFormatter {
             : "waiting: " + String.join("; ", report.waitReasons()));
   }
 
-  static void print(MasterRestoreReport report, ResultPrinter printer) {
+  static void print(
+      MasterRestoreReport report, ResultPrinter printer, Function<Remedy, String> commands) {
     var finishedAt = report.finishedAt();
     if (finishedAt == null) {
       printer.line(remaining(report).orElseThrow());
@@ -63,33 +67,40 @@ final class RestoreReportFormatter {
     report
         .missingFiles()
         .forEach(path -> printer.line("missing file: " + HumanFormat.sanitize(path)));
+    var recover = commands.apply(RemedyAction.RECOVER_FILES.of());
     if (!report.lostSegments().isEmpty()) {
       printer.line(
-          "'lumeo cluster recover-files' relinks moved data, and lists every version that is lost");
+          "'%s' relinks moved data, and lists every version that is lost".formatted(recover));
     }
     if (!report.orphans().isEmpty()) {
       printer.table(report.orphans(), ORPHANS);
       printer.line(
-          "orphan extents are kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
+          "orphan extents are kept until '%s' or '%s'"
+              .formatted(
+                  commands.apply(RemedyAction.ADOPT_ORPHAN.of()),
+                  commands.apply(RemedyAction.DISCARD_ORPHAN.of())));
     }
     if (!report.heldSegments().isEmpty() || !report.orphans().isEmpty()) {
-      printer.line("'lumeo cluster recover-files' recovers the files that were uploaded or moved");
+      printer.line("'%s' recovers the files that were uploaded or moved".formatted(recover));
     }
     for (var node : report.staleDatanodes()) {
       printer.line(
           ("%s missed the restore and is excluded from the cluster; restore again while it"
-                  + " is running, or wipe the datanode with 'lumeo cluster discard'")
-              .formatted(node));
+                  + " is running, or wipe the datanode with '%s'")
+              .formatted(node, commands.apply(RemedyAction.DISCARD_ORPHAN.of(node))));
     }
     if (Boolean.TRUE.equals(report.expiryPaused())) {
       printer.line(
-          "expiry is paused; repeat later changes to retention, holds, rules and the trash, and then run 'lumeo cluster resume-expiry'");
+          "expiry is paused; repeat later changes to retention, holds, rules and the trash, and then run '%s'"
+              .formatted(commands.apply(RemedyAction.RESUME_EXPIRY.of())));
     }
     if (!report.suspendedKeys().isEmpty()) {
       printer.line(
           ("%d S3 access keys are suspended because they may have been revoked after the"
-                  + " backup; see 'lumeo access-key list', and confirm or revoke each")
-              .formatted(report.suspendedKeys().size()));
+                  + " backup; see '%s', and confirm or revoke each")
+              .formatted(
+                  report.suspendedKeys().size(),
+                  commands.apply(RemedyAction.LIST_ACCESS_KEYS.of())));
     }
   }
 }

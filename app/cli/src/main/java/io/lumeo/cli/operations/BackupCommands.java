@@ -10,6 +10,7 @@ import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.objects.ObjectLockRequest;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.backup.BackupAccessService;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.BackupView;
@@ -45,7 +46,7 @@ import picocli.CommandLine.TypeConversionException;
     })
 final class BackupCommands {
   static final String REPOSITORY =
-      "A name from 'lumeo backup init', a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.";
+      "A name from 'backup init', a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.";
   private static final String BACKUP = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.";
   private static final String UPLOAD_LIMIT = "Upload at most SIZE per second.";
   private static final String CACHE_SIZE =
@@ -164,8 +165,11 @@ final class BackupCommands {
     return session.finish(
         options,
         "add repository '%s' at %s".formatted(repository, added.address()),
-        "added repository '%1$s' at %2$s; use it with 'lumeo policy add VOLUME --daily --backup %1$s'"
-            .formatted(repository, added.address()),
+        "added repository '%s' at %s; use it with '%s'"
+            .formatted(
+                repository,
+                added.address(),
+                options.command(RemedyAction.BACK_UP_DAILY.of("", repository))),
         added);
   }
 
@@ -367,7 +371,8 @@ final class BackupCommands {
     return session.finish(
         options,
         "delete " + what,
-        "deleted %s; 'lumeo backup prune' frees the space".formatted(what),
+        "deleted %s; '%s' frees the space"
+            .formatted(what, options.command(RemedyAction.PRUNE_BACKUPS.of(repository))),
         forgotten);
   }
 

@@ -185,14 +185,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
     int code = session.print(options, report.results());
     printLost(report, name, report.lost());
     if (report.snapshot() != null) {
-      var restore = "lumeo snapshot restore " + report.snapshot().quoted();
+
       printSteps(
           report,
           "The volume's name is in use, so no volume was created. Next:",
           List.of(
-              restore + " --to NAME # as a new volume",
-              "lumeo snapshot rollback %s # over the present content"
-                  .formatted(report.snapshot().quoted())));
+              options.command(RemedyAction.RESTORE_AS_VOLUME.of(report.snapshot()))
+                  + " # as a new volume",
+              options.command(RemedyAction.ROLL_BACK.of(report.snapshot()))
+                  + " # over the present content"));
     }
     return code;
   }

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.StorageSystemOptions;
-import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.reports.doctor.HealthCheckFormatter;
 import io.lumeo.reports.doctor.NagiosOutput;
 import io.lumeo.service.monitoring.DoctorReportView;
@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -76,15 +75,12 @@ final class DoctorCommand implements Callable<Integer> {
     }
     var lines = new ArrayList<>(List.of("checked: " + String.join(", ", report.examined())));
     for (var other : report.skipped()) {
-      var arguments = new ArrayList<>(List.of("lumeo", "doctor", other));
-      arguments.addAll(options.selector().hostArguments(""));
+
       lines.add(
           "to check %s too, run: %s"
               .formatted(
                   other.equals("local") ? "this machine's LVM" : other,
-                  arguments.stream()
-                      .map(HumanFormat::shellQuote)
-                      .collect(Collectors.joining(" "))));
+                  options.command(RemedyAction.DIAGNOSE_ADDRESS.of(other))));
     }
     return lines;
   }

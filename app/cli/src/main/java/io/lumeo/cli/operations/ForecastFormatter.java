@@ -77,8 +77,7 @@ final class ForecastFormatter {
     printer.table(lines.stream().map(ForecastRow::forecast).toList(), COLUMNS);
     if (!lines.isEmpty() && lines.stream().allMatch(line -> line.method() == null)) {
       printer.line(
-          "Not enough history for a forecast; sorted by usage. 'lumeo up' and the agent"
-              + " collect history.");
+          "Not enough history for a forecast; sorted by usage. A running server or agent collects history.");
     }
     for (var line : lines) {
       var view = line.forecast();

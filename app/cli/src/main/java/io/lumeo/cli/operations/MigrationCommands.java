@@ -10,6 +10,7 @@ import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.CommandHook;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.backup.MigrationLocator;
 import io.lumeo.service.backup.MigrationService;
 import io.lumeo.storage.naming.StorageAddress;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -96,7 +96,7 @@ record MigrationCommands(CliSession session) {
           printer.line("%s moves to %s: %s".formatted(volume, status.to(), state));
           printer.steps(
               "You can keep using the volume. When you are ready to switch:",
-              List.of(command(options, "migration", "finish", volume.toString())));
+              List.of(options.command(RemedyAction.FINISH_MIGRATION.of(volume))));
         });
     return ExitCode.OK.code();
   }
@@ -211,26 +211,15 @@ record MigrationCommands(CliSession session) {
     if (moved.old() != null) {
       if (moved.oldSnapshot() != null) {
         steps.add(
-            command(options, "snapshot", "delete", moved.oldSnapshot())
+            options.command(RemedyAction.TRASH_SNAPSHOT.of(moved.oldSnapshot()))
                 + " # moving back then needs a full copy");
       }
       steps.add(
           moved.canDeleteOld()
-              ? command(options, "volume", "delete", moved.old())
+              ? options.command(RemedyAction.TRASH_VOLUME.of(moved.old()))
               : "# Lumeo did not create %s: delete it with the tool that created it"
                   .formatted(moved.old()));
     }
     return steps;
-  }
-
-  /// A command line that finds the same configuration.
-  private static String command(ConfigEditOptions options, String... arguments) {
-    var all = new ArrayList<>(List.of(arguments));
-    all.addAll(options.selector().hostArguments(""));
-    options
-        .selector()
-        .directory()
-        .ifPresent(directory -> all.addAll(List.of("--dir", directory.toString())));
-    return all.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.policy.PolicyService.PolicySummary;
@@ -175,8 +176,8 @@ record PolicyCommands(CliSession session) {
     int exitCode = session.print(options, run.results());
     if (ExitCode.isSuccess(exitCode) && run.selected() == 0) {
       throw new StorageException.NotFound(
-          "policy '%s' selects no volume; check its volumes with 'lumeo policy show %s'"
-              .formatted(id, id));
+          "policy '%s' selects no volume".formatted(id),
+          RemedyAction.SHOW_POLICY.of(id).withInstruction("check its volumes with '{command}'"));
     }
     return exitCode;
   }
@@ -245,7 +246,7 @@ record PolicyCommands(CliSession session) {
     var next =
         edited.hasAgent()
             ? "the next at " + policy.next().truncatedTo(ChronoUnit.SECONDS)
-            : "the schedule begins when 'lumeo up' runs";
+            : "the schedule begins when its server runs";
     return "policy '%s' takes snapshots %s and keeps %s; %s".formatted(id, schedule, keeps, next)
         + backups;
   }

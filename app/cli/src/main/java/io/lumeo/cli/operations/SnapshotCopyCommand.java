@@ -1,13 +1,12 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.backup.CopyTargetService;
 import io.lumeo.service.backup.SnapshotCopyReport;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -57,19 +56,19 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
   }
 
   private List<String> restoreHints(SnapshotCopyReport.CopyLocation copy) {
-    var address = copy.address().toString();
-    var back = command("as a snapshot on the source", "copy", address, copy.sourcePool());
-
+    var address = copy.address();
     return List.of(
         "To restore:",
-        command("a file", "restore", address, "--file", "PATH"),
-        command("as a volume on the target", "restore", address, "--to", "NAME"),
-        back);
+        hint(RemedyAction.RESTORE_FILES.of(address), "a file"),
+        hint(RemedyAction.RESTORE_AS_VOLUME.of(address), "as a volume on the target"),
+        hint(
+            RemedyAction.COPY_SNAPSHOT.of(address, copy.sourcePool()),
+            "as a snapshot on the source"));
   }
 
-  private String command(String comment, String... arguments) {
-    return Stream.concat(Stream.of(arguments), options.selector().hostArguments("").stream())
-        .map(HumanFormat::shellQuote)
-        .collect(Collectors.joining(" ", "  lumeo snapshot ", " # " + comment));
+  /// The addresses name their directories.
+  private String hint(Remedy remedy, String comment) {
+    return "  %s # %s"
+        .formatted(remedy.withOptions(options.selector().hostArguments("")).command(), comment);
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.snapshot.SnapshotRestoreService;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -60,7 +61,10 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
     }
     if (to == null) {
       throw new StorageException.InvalidArgument(
-          "specify --file PATH or --to NAME (a new volume), or use 'lumeo snapshot rollback'");
+          "specify --file PATH or --to NAME (a new volume)",
+          RemedyAction.ROLL_BACK
+              .of(address())
+              .withInstruction("to replace the volume's content, use '{command}'"));
     }
     return print(restores.toNewVolume(address(), to));
   }

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.environment.PoolLocation;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,19 +43,16 @@ final class PoolCheckCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     options.setMetadata(file);
     var report = options.service(session, false, false).check(clearNeedsCheck);
-    options.output.to(session.console()).done(verdict(report, options.pool()), report);
+    options.output.to(session.console()).done(verdict(report), report);
     return (report.isClean() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(PoolMetadataCheckReport report, PoolLocation location) {
+  private String verdict(PoolMetadataCheckReport report) {
     if (!report.problems().isEmpty()) {
-      var pool =
-          location.isDirectory()
-              ? "--dir " + location.directory()
-              : "this pool's --dir, or its --meta and --data,";
+
       return String.join("\n", report.problems())
-          + "\ndamaged: run 'lumeo pool repair --dry-run' with %s to preview a repair"
-              .formatted(pool);
+          + "\ndamaged: run '%s' to preview a repair"
+              .formatted(options.command(RemedyAction.PREVIEW_POOL_REPAIR.of()));
     }
     if (report.needsCheck()) {
       return "marked needs-check: no damage was found, but the pool rejects writes until it"

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -44,16 +44,16 @@ final class PoolCreateCommand implements Callable<Integer> {
     var where = change.pool();
     var serve =
         where.isDirectory()
-            ? "'lumeo up %s'".formatted(HumanFormat.shellQuote(where.toString()))
-            : "'lumeo up' and the same --meta and --data";
+            ? RemedyAction.SERVE_POOL.of(where)
+            : RemedyAction.SERVE_POOL_FILES.of();
     var sentence =
-        ("pool of %s with %s blocks created in %s; serve it with %s or add a volume with"
-                + " 'lumeo volume create'")
+        ("pool of %s with %s blocks created in %s; serve it with '%s' or add a volume with '%s'")
             .formatted(
                 ByteSize.format(pool.dataSizeBytes()),
                 ByteSize.format(pool.dataBlockSizeBytes()),
                 where,
-                serve);
+                change.command(serve),
+                change.command(RemedyAction.CREATE_VOLUME.of()));
     change.output.to(session.console()).done(sentence + excess, pool);
     return ExitCode.OK.code();
   }

@@ -5,6 +5,7 @@ import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.host.PersistentMounts;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.mount.MountService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -115,15 +116,18 @@ final class VolumeMountCommand implements Callable<Integer> {
     if (!address.address.system().isEmpty()) {
       mounted.directory().ifPresent(change::setDirectory);
     }
+    var volume = mounted.directory().isPresent() ? name : address.address.toString();
     var undo =
-        mounted.directory().isPresent()
-            ? name + change.directoryOption()
-            : address.address.quoted();
+        persistent
+            ? RemedyAction.REMOVE_PERSISTENT_MOUNT.of(volume)
+            : RemedyAction.UNMOUNT_VOLUME.of(volume);
     printer.done(
-        (persistent
-                ? "'%s' is mounted at %s, also at boot; undo it with 'lumeo volume umount %s --persistent'"
-                : "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'")
-            .formatted(name, mountPoint, undo),
+        "'%s' is mounted at %s%s; undo it with '%s'"
+            .formatted(
+                name,
+                mountPoint,
+                persistent ? ", also at boot" : "",
+                undo.withOptions(change.selector(address.configuration).arguments()).command()),
         mounted.mount());
 
     return ExitCode.OK.code();

@@ -8,6 +8,7 @@ import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.PoolRow;
@@ -220,7 +221,10 @@ final class PoolCommands {
             settings.values().with(PropertyTable.AUTO_EXTEND, autoExtend.toProperty()));
     if (values.isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "nothing to set; specify PROPERTY=VALUE, which 'lumeo pool get' lists");
+          "nothing to set",
+          RemedyAction.LIST_POOL_PROPERTIES
+              .of()
+              .withInstruction("specify PROPERTY=VALUE, which '{command}' lists"));
     }
     return session.print(
         options,

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.pool.PropertyService.PropertyView;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
@@ -42,7 +43,10 @@ public final class PropertyArguments {
       var parts = assignment.split("=", 2);
       if (scope == Property.Scope.VOLUME && parts[0].equals(PropertyTable.AUTO_EXTEND.name())) {
         throw new StorageException.InvalidArgument(
-            "auto-extend is a property of pools; for a volume, use 'lumeo volume set VOLUME --auto-extend'");
+            "auto-extend is a property of pools",
+            RemedyAction.SET_VOLUME_PROPERTY
+                .of("", "--auto-extend")
+                .withInstruction("for a volume, use '{command}'"));
       }
       var property = PropertyTable.named(parts[0], PropertyTable.of(scope));
       if (parts.length == 1) {

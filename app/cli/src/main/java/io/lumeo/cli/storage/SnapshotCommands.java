@@ -189,8 +189,7 @@ final class SnapshotCommands {
           boolean keep)
       throws IOException {
     if (asRestore ? to != null || safetyName != null || noSafety || consume : keep && consume) {
-      throw new StorageException.InvalidArgument(
-          "these options conflict; see 'lumeo snapshot rollback --help'");
+      throw new StorageException.InvalidArgument("these options conflict; see --help");
     }
     if (asRestore) {
       return session.print(

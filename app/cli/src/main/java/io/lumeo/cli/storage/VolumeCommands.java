@@ -12,6 +12,7 @@ import io.lumeo.cli.TagOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.host.RemoteVolume;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.inventory.VolumeExportService;
@@ -443,8 +444,10 @@ final class VolumeCommands {
       throws IOException {
     if (PropertyArguments.isAssignment(address.toString())) {
       throw new StorageException.InvalidArgument(
-          "the volume is missing; write 'lumeo volume set VOLUME %s'"
-              .formatted(HumanFormat.sanitize(address.toString())));
+          "the volume is missing",
+          RemedyAction.SET_VOLUME_PROPERTY
+              .of("", HumanFormat.sanitize(address.toString()))
+              .withInstruction("write '{command}'"));
     }
     var values =
         properties.values(

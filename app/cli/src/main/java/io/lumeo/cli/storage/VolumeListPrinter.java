@@ -2,10 +2,10 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.PlanFormatter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.inventory.VolumeListRow;
 import io.lumeo.service.inventory.VolumeLister;
@@ -54,14 +54,10 @@ final class VolumeListPrinter {
     var rows = listed.volumes().rows();
     var printer = session.printer(options);
     if (rows.isEmpty() && listed.snapshotCount() > 0 && options.output().isHumanReadable()) {
-      var arguments = new ArrayList<>(List.of("lumeo", "snapshot", "list"));
-      if (address != null) {
-        arguments.add(address.toString());
-      }
-      arguments.addAll(options.selector().arguments());
+      var snapshots = RemedyAction.LIST_SNAPSHOTS.of(address == null ? "" : address);
       var line =
           "there are no volumes, only snapshots or copies (%d); list them with: %s"
-              .formatted(listed.snapshotCount(), PlanFormatter.command(arguments));
+              .formatted(listed.snapshotCount(), options.command(snapshots));
       printer.document(rows, () -> printer.line(line));
     } else {
       var columns =

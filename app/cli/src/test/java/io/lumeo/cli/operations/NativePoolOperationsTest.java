@@ -162,6 +162,36 @@ class NativePoolOperationsTest {
   }
 
   @Test
+  void theAuditLogNamesSnapshotsWithTheirVolumes() throws IOException {
+    lumeo.ok("snapshot create web monday --dir " + pool);
+    lumeo.ok("snapshot delete web@monday --now --yes --dir " + pool);
+
+    assertThat(lumeo.ok("audit list"))
+        .containsPattern("snapshot.create +web@monday ")
+        .containsPattern("snapshot.purge +web@monday ");
+  }
+
+  @Test
+  void aRepositoryInThePoolsDirectoryCausesAWarning() {
+    lumeo.environment.put("RESTIC_PASSWORD", "secret");
+    for (var command :
+        List.of(
+            "backup init %s/plain --dry-run --dir %1$s",
+            "backup create web %s/new/first --dry-run --dir %1$s",
+            "backup init inside %s/named --dir %1$s",
+            "policy add web --daily --backup inside --dir %s")) {
+      assertThat(lumeo.run(command.formatted(pool).split(" ")).err())
+          .as(command)
+          .contains("is in the pool's directory, so its backups would be lost");
+    }
+    assertThat(
+            lumeo
+                .run("backup init %s-beside --dry-run --dir %1$s".formatted(pool).split(" "))
+                .err())
+        .isEmpty();
+  }
+
+  @Test
   void theRecordIsReadAndSearchedByNames() throws IOException {
     lumeo.ok("volume create photos 1M --dir " + pool);
     lumeo.ok("snapshot create photos monday --dir " + pool);
@@ -171,7 +201,7 @@ class NativePoolOperationsTest {
 
     assertThat(lumeo.ok("audit list --all"))
         .containsPattern(" volume.create +photos +done")
-        .containsPattern(" snapshot.create +photos \\(\\+1\\) +done")
+        .containsPattern(" snapshot.create +photos@monday +done")
         .containsPattern(" begin.volume.delete +scratch +started")
         .contains("'scratch' is in the trash until", "'scratch' is restored")
         .doesNotContain("lumeo-trash-")

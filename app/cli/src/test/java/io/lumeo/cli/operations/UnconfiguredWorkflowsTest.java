@@ -158,7 +158,7 @@ class UnconfiguredWorkflowsTest {
 
   @Test
   void pruningWithoutPolicyPrintsHint() {
-    lumeo.fails(3, "create one with 'lumeo policy add'", "snapshot prune --yes");
+    lumeo.fails(3, "create one with 'lumeo policy add VOLUME", "snapshot prune --yes");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.accounts.AccountService;
 import io.lumeo.agent.monitoring.GeneratedReport;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
@@ -13,11 +14,14 @@ import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.server.MonitoringService;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -114,8 +118,7 @@ public final class AuditAndReportEndpoints implements EndpointGroup {
     return entry.targets().stream()
         .filter(target -> target.contains("/"))
         .findFirst()
-        .or(() -> Optional.ofNullable(entry.after().get("name")))
-        .or(() -> Optional.ofNullable(entry.before().get("name")))
+        .or(entry::objectName)
         .orElseGet(() -> String.join(", ", entry.targets()));
   }
 
@@ -137,14 +140,22 @@ public final class AuditAndReportEndpoints implements EndpointGroup {
             call.number("after").map(OptionalLong::of).orElse(OptionalLong.empty()),
             call.query("text"),
             (int) limit);
-    var records =
-        call.flag("summary") ? monitoring.summarizeAudit(query) : monitoring.searchAudit(query);
-    var page = records.stream().map(AuditView::of).toList();
+    var records = new ArrayList<>(search(call, query));
+    if (query.actor().filter(AccountService.OWNER::equals).isPresent()) {
+      // Up to release 0.3.0, the owner's requests were recorded under that name.
+      records.addAll(search(call, query.withActor(Optional.of(LocalUser.current().actor()))));
+      records.sort(Comparator.comparingLong(AuditRecord::sequence).reversed());
+    }
+    var page = records.stream().limit(limit).map(AuditView::of).toList();
     return page.size() < limit
         ? ApiResponse.ok(page)
         : ApiResponse.ok(page)
             .withHeader(
                 "Link", Paginator.nextLink(call, AUDIT, Long.toString(page.getLast().sequence())));
+  }
+
+  private List<AuditRecord> search(RequestContext call, AuditQuery query) throws IOException {
+    return call.flag("summary") ? monitoring.summarizeAudit(query) : monitoring.searchAudit(query);
   }
 
   /// The result of verifying the hash chain.

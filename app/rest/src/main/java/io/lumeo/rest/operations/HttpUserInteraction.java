@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.accounts.AccountService;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
@@ -10,6 +11,7 @@ import io.lumeo.http.UserRole;
 import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.UserInteraction;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.naming.StorageAddress;
@@ -70,15 +72,26 @@ public record HttpUserInteraction(
   }
 
   static ChangeAuthor author(CallerIdentity caller) {
-    return ChangeAuthor.manual(actor(caller), caller.name(), caller.from());
+    return ChangeAuthor.manual(
+        actor(caller), isOwner(caller) ? LocalUser.current().name() : caller.name(), caller.from());
   }
 
-  /// The caller, as the audit record names it.
+  /// The caller, as the audit record names it. The owner is the user who runs the server, and has
+  /// the same name as in the records of that user's commands.
   public static String actor(CallerIdentity caller) {
+    if (isOwner(caller)) {
+      return LocalUser.current().actor();
+    }
     return switch (caller.via()) {
       case OWNER, CERTIFICATE, ADDRESS, ANONYMOUS -> caller.name();
       case TOKEN -> "token:" + caller.name();
       case SESSION -> "user:" + caller.name();
     };
+  }
+
+  private static boolean isOwner(CallerIdentity caller) {
+    return caller.via() == CallerIdentity.AuthMethod.OWNER
+        || (caller.via() == CallerIdentity.AuthMethod.SESSION
+            && caller.name().equals(AccountService.OWNER));
   }
 }

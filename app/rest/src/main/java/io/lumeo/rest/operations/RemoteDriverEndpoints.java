@@ -15,6 +15,7 @@ import io.lumeo.service.client.RemoteDriverMessages;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -125,7 +126,8 @@ final class RemoteDriverEndpoints implements EndpointGroup {
                 .produces(HttpBodyType.one(Plan.class)),
             change("apply", "applies a plan", this::apply)
                 .queryParam("verb", "string")
-                .queryParam("reason", "string"),
+                .queryParam("reason", "string")
+                .queryParam("actor", "string"),
             change("finish", "resumes an interrupted plan", call -> recover(call, true)),
             change("undo", "rolls back an interrupted plan", call -> recover(call, false)))
         .map(route -> route.requireRole(UserRole.ADMINISTRATOR))
@@ -185,11 +187,16 @@ final class RemoteDriverEndpoints implements EndpointGroup {
         driver.apply(context, system(call), call.pathParam("plan"), ownerParameter(call, "verb")));
   }
 
-  /// The actor is always the authenticated caller; the reason names the user that it acts for.
+  /// The actor is the authenticated caller, or the local user whose command has read the owner's
+  /// token, such as root.
   private static ChangeAuthor author(RequestContext call) {
     var caller = HttpUserInteraction.author(call.caller());
+    var user = ownerParameter(call, "actor").filter(LocalUser::isActor);
     return ownerParameter(call, "reason")
-        .map(reason -> new ChangeAuthor(caller.actor(), caller.source(), "on behalf of " + reason))
+        .map(reason ->
+            user.isPresent()
+                ? new ChangeAuthor(user.get(), caller.source(), reason)
+                : new ChangeAuthor(caller.actor(), caller.source(), "on behalf of " + reason))
         .orElse(caller);
   }
 

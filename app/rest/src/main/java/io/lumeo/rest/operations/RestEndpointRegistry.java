@@ -1,11 +1,17 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.rest.CommandEndpoints;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.server.AgentFacade;
+import io.lumeo.service.server.CommandSuggestionService;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.ServedPoolService;
 import io.lumeo.service.server.StorageSystemRegistry;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -19,12 +25,14 @@ public final class RestEndpointRegistry {
   public static EndpointGroup ofStorage(
       StorageSystemRegistry systems, Optional<? extends PoolHandle> pool) {
     var all =
-        join(
+        withTargetedRemedies(
+            systems,
             new StorageSystemEndpoints(systems),
             new StorageChangeEndpoints(systems),
             new GrantEndpoints(systems),
             new ClusterEndpoints(systems),
-            new ObjectStorageEndpoints(systems));
+            new ObjectStorageEndpoints(systems),
+            new CommandEndpoints(new CommandSuggestionService(systems)));
     return pool.isEmpty()
         ? all
         : join(
@@ -40,7 +48,8 @@ public final class RestEndpointRegistry {
       AgentFacade managed, StorageSystemRegistry systems, String version) {
     var policies = new PolicyEndpoints(managed, systems);
     var monitoring = new MonitoringService(managed);
-    return join(
+    return withTargetedRemedies(
+        systems,
         new SnapshotEndpoints(systems),
         new ScrubEndpoints(systems),
         new BackupEndpoints(systems),
@@ -54,6 +63,33 @@ public final class RestEndpointRegistry {
         new GrowthRuleEndpoints(systems),
         new AuditAndReportEndpoints(monitoring),
         new ConfigurationEndpoints(systems));
+  }
+
+  /// Joins groups, and points the remedies of their errors at the storage of the request.
+  private static EndpointGroup withTargetedRemedies(
+      StorageSystemRegistry systems, EndpointGroup... groups) {
+    return () ->
+        join(groups).routes().stream()
+            .map(route ->
+                route.wrap(handler ->
+                    call -> {
+                      try {
+                        return handler.handle(call);
+                      } catch (StorageException failure) {
+                        throw failure.mapRemedies(
+                            remedy -> remedy.withDefaultOptions(options(systems, route, call)));
+                      }
+                    }))
+            .toList();
+  }
+
+  /// The error of a copy may concern either system.
+  private static List<String> options(
+      StorageSystemRegistry systems, ApiRoute route, RequestContext call) {
+    return route.template().startsWith(StorageSystemEndpoints.SYSTEM)
+            && !route.template().endsWith("/copy")
+        ? systems.commandOptions(call.pathParam("system"))
+        : systems.commandOptions();
   }
 
   private static EndpointGroup join(EndpointGroup... groups) {

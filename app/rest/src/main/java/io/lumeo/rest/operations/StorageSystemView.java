@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A summary of a system.
 ///
+/// @param address the SYSTEM that names it in the addresses of commands
 /// @param kind the configured kind, such as `lvm` or `pool`
 /// @param location its directory or SSH destination; `this machine` for local LVM
 /// @param commandOptions the options that a command on the server needs to resolve its name
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// @param sizeBytes the usable space of its volume groups and standalone pools
 public record StorageSystemView(
     String name,
+    String address,
     String kind,
     String location,
     List<String> commandOptions,
@@ -77,6 +79,7 @@ public record StorageSystemView(
     var space = inventory.map(Inventory::totalSpace).orElse(new SpaceUsage(0, 0));
     return new StorageSystemView(
         member.name(),
+        member.settings().addressPrefix(),
         member.settings().location().kind(),
         member.settings().location().displayAddress(),
         member.commandOptions(),

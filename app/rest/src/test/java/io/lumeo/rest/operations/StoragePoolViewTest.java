@@ -25,11 +25,11 @@ class StoragePoolViewTest {
         new HealthStatus(
             HealthStatus.State.FAILED,
             "it has failed",
-            RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
+            RemedyAction.LIST_POOLS.of().withInstruction("run '{command}'"));
     var failed = RecordCopy.of(inventory.pools().getFirst()).set(Pool::health).to(health).build();
 
     assertThat(StoragePoolView.of(inventory, failed, STATUSES, DB1).healthReason())
-        .isEqualTo("it has failed; run '%s --system db1'", RemedyAction.CHECK_POOL.of().command());
+        .isEqualTo("it has failed; run '%s --system db1'", RemedyAction.LIST_POOLS.of().command());
   }
 
   @Test

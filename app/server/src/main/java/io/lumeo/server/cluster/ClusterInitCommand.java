@@ -5,6 +5,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,9 +53,10 @@ public final class ClusterInitCommand implements Callable<Integer> {
     var uuid = new ClusterAdminDirectory(directory).initialize(masters);
     var text = new StringBuilder("Initialized cluster %s. Next:\n".formatted(uuid));
     for (var file : files) {
-      text.append("  %s cluster master -config %s\n".formatted(console.command(), file));
+      text.append("  %s\n".formatted(RemedyAction.RUN_MASTER.of(file).command()));
     }
-    text.append("  LUMEO_DIR=%s %s cluster status\n".formatted(directory, console.command()));
+    var status = RemedyAction.SHOW_CLUSTER.of().withOptions(List.of("--dir", directory.toString()));
+    text.append("  %s\n".formatted(status.command()));
     console.print(text.toString());
     return ExitCode.OK.code();
   }

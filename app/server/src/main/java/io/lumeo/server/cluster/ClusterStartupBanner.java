@@ -1,11 +1,17 @@
 package io.lumeo.server.cluster;
 
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.server.LumeoServer;
+import io.lumeo.server.ServerOptions;
+import io.lumeo.service.server.CommandSuggestionService;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -13,15 +19,10 @@ import java.util.stream.Collectors;
 /// The start-up output of `lumeo cluster up`: the nodes, their addresses, and commands to try.
 ///
 /// @param directory as the user wrote it
-/// @param lumeo the name by which the program was invoked
 record ClusterStartupBanner(
-    LocalCluster cluster,
-    NodeProcessSupervisor nodes,
-    LumeoServer server,
-    Path directory,
-    String lumeo) {
+    LocalCluster cluster, NodeProcessSupervisor nodes, LumeoServer server, Path directory) {
 
-  String text(boolean isNew, Optional<String> volume, Duration restartAfter) {
+  String text(boolean isNew, Optional<VolumeInfo> volume, Duration restartAfter) {
     return """
     %s in %s.
 
@@ -29,8 +30,7 @@ record ClusterStartupBanner(
     %s%s%sLOGS   %s
 
     Try next, in another terminal:
-      export LUMEO_DIR=%s
-      %s cluster status
+      %s
       %s
 
     Then kill -9 any one of these processes, and watch. It is started again after %s.
@@ -40,16 +40,16 @@ record ClusterStartupBanner(
             isNew ? "Created a cluster" : "Started the cluster",
             directory,
             processes(),
-            nbd(volume.orElse("NAME")),
+            nbd(volume.map(VolumeInfo::name).orElse("NAME")),
             s3(),
             web(),
             directory.resolve(nodes.logDirectory().getFileName()),
-            directory,
-            lumeo,
-            volume.isPresent()
-                ? "sudo %s volume mount %s /mnt --fs ext4 --dir %s"
-                    .formatted(lumeo, volume.get(), directory)
-                : lumeo + " volume create vol0 10G",
+            command(RemedyAction.SHOW_CLUSTER.of()),
+            command(
+                volume
+                    .map(it ->
+                        CommandSuggestionService.mount(it.name(), it.name(), it.mappedBytes() == 0))
+                    .orElse(RemedyAction.CREATE_VOLUME.of(ServerOptions.FIRST_VOLUME, "10G"))),
             UnitFormat.format(restartAfter));
   }
 
@@ -75,8 +75,17 @@ record ClusterStartupBanner(
 
   private String s3() {
     return cluster.s3Urls().stream()
-        .map(url -> "S3     %s  (needs a key: %s access-key create NAME)\n".formatted(url, lumeo))
+        .map(url ->
+            "S3     %s  (needs a key: %s)\n"
+                .formatted(url, command(RemedyAction.CREATE_ACCESS_KEY.of("demo"))))
         .collect(Collectors.joining());
+  }
+
+  /// Another terminal may have another working directory.
+  private String command(Remedy remedy) {
+    return remedy
+        .withOptions(List.of("--dir", directory.toAbsolutePath().normalize().toString()))
+        .command();
   }
 
   private String web() {

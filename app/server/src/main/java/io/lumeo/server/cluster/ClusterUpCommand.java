@@ -128,7 +128,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
       var volume = firstVolume(cluster);
       server.warnings().forEach(console::warn);
       console.print(
-          new ClusterStartupBanner(cluster, nodes, server, directory, console.command())
+          new ClusterStartupBanner(cluster, nodes, server, directory)
               .text(isNew, volume, restartAfter));
       nodes.supervise();
       server.startManagement();
@@ -151,7 +151,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
   }
 
   /// The first volume has a replica beside the first gateway, which reads from that one.
-  private static Optional<String> firstVolume(LocalCluster cluster) throws IOException {
+  private static Optional<VolumeInfo> firstVolume(LocalCluster cluster) throws IOException {
     try (var admin = ClusterAdminClient.open(cluster.directory().credentials())) {
       if (call(admin, LIST).sequence() == 0) { // also if the first start was interrupted
         var uuid = UUID.randomUUID().toString();
@@ -173,8 +173,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
       }
       return call(admin, LIST).volumes().stream()
           .filter(volume -> !volume.snapshot() && !volume.trashed())
-          .min(Comparator.comparing(VolumeInfo::createdAt))
-          .map(VolumeInfo::name);
+          .min(Comparator.comparing(VolumeInfo::createdAt));
     }
   }
 

@@ -8,6 +8,7 @@ import io.lumeo.cluster.node.SameHostDatanodeClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,9 +82,9 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
     console.print(
         damage.isEmpty()
             ? "%s: %s\n".formatted(node, cleanMessage)
-            : ("%s: %s; the cluster repairs this from other replicas, see 'lumeo cluster"
-                    + " status'\n")
-                .formatted(node, String.join("; ", damage)));
+            : "%s: %s; the cluster repairs this from other replicas, see '%s'\n"
+                .formatted(
+                    node, String.join("; ", damage), RemedyAction.SHOW_CLUSTER.of().command()));
     return damage.isEmpty();
   }
 

@@ -102,8 +102,8 @@ final class DiskRollbackCounter implements Closeable {
             RemedyAction.RESOLVE_DISKS
                 .of()
                 .withInstruction(
-                    "stop the datanode and run '{command}'; add --set-aside if other"
-                        + " datanodes have the same data, or --accept if they do not"));
+                    "stop the datanode and run '{command}' if other"
+                        + " datanodes have the same data, or replace --set-aside by --accept if they do not"));
       }
       catchUp(dataDirectory, directory);
     }

@@ -836,6 +836,13 @@ public final class ThinVolumeManager implements Closeable {
     return pool.usage(get(name).id(), progress);
   }
 
+  /// Returns whether a volume has no mapped blocks, without scanning it.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  public boolean isUnmapped(String name) throws IOException {
+    return pool.details(get(name).id()).mappedBlocks() == 0;
+  }
+
   /// Computes the data space that deleting all of these volumes would free.
   ///
   /// @throws StorageException.NotFound if a volume does not exist

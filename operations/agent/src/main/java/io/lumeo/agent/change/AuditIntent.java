@@ -14,7 +14,7 @@ import java.util.Set;
 /// @param verb the action: `snapshot.create`, `grow.pool-data`
 /// @param system the host name
 /// @param targets the UUIDs of the affected objects
-/// @param name the display name of the first target; empty if unknown
+/// @param name the display name of the first target, such as `db@monday`; empty if unknown
 @RecordBuilder
 public record AuditIntent(
     String actor, String source, String verb, String system, List<String> targets, String name)
@@ -43,6 +43,13 @@ public record AuditIntent(
   /// The intent of a scheduled run.
   public static AuditIntent scheduled(String actor, String verb, String system, String target) {
     return new AuditIntent(actor, "schedule", verb, system, List.of(target));
+  }
+
+  /// Returns a copy with the name of its first target, and of that target's volume if it is a
+  /// snapshot.
+  public AuditIntent withName(String targetName, Inventory inventory) {
+    var volume = inventory.volume(targets.getFirst()).flatMap(inventory::originNameOf);
+    return withName(volume.map(it -> it + "@").orElse("") + targetName);
   }
 
   /// Returns a copy triggered by a user instead of the schedule.

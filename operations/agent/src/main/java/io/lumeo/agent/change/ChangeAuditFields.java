@@ -45,6 +45,7 @@ record ChangeAuditFields(Change change, Optional<Inventory> seen) {
     seen.volume(uuid)
         .ifPresent(volume -> {
           fields.put("name", VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name()));
+          seen.originNameOf(volume).ifPresent(name -> fields.put(AuditEntry.ORIGIN_NAME, name));
           fields.put("sizeBytes", volume.sizeBytes());
           fields.put(
               "tags", volume.tags().stream().filter(tag -> !PropertyTags.isProperty(tag)).toList());

@@ -186,7 +186,15 @@ public final class ChangeRecorder {
   }
 
   private static SortedMap<String, String> name(AuditIntent intent) {
-    return new TreeMap<>(intent.name().isEmpty() ? Map.of() : Map.of("name", intent.name()));
+    var fields = new TreeMap<String, String>();
+    int at = intent.name().indexOf('@');
+    if (at > 0) {
+      fields.put(AuditEntry.ORIGIN_NAME, intent.name().substring(0, at));
+    }
+    if (!intent.name().isEmpty()) {
+      fields.put("name", intent.name().substring(at + 1));
+    }
+    return fields;
   }
 
   private void remember(OpenChange open) throws IOException {

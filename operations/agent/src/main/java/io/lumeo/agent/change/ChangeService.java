@@ -199,12 +199,11 @@ public final class ChangeService {
                     plan,
                     seen,
                     () ->
-                        AuditSummary.BOOKKEEPING.equals(request.verb)
-                            ? new ChangeAuditContext(
-                                    intent.verb(),
-                                    "%s: %s".formatted(intent.actor(), request.author.reason()))
-                                .apply(system, plan, request.progress)
-                            : system.apply(plan, request.progress));
+                        new ChangeAuditContext(
+                                AuditSummary.BOOKKEEPING.equals(request.verb) ? intent.verb() : "",
+                                intent.actor(),
+                                request.author.reason())
+                            .apply(system, plan, request.progress));
         return new ChangeResult(plan, seen, Optional.of(outcome));
       } catch (StorageException.StalePlan moved) {
         if (isPlanSeen || attempt == MAX_ATTEMPTS) {
@@ -278,8 +277,7 @@ public final class ChangeService {
       }
       var fullReason =
           Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
-      var purpose =
-          new ChangeAuditContext(intent.verb(), "%s: %s".formatted(intent.actor(), fullReason));
+      var purpose = new ChangeAuditContext(intent.verb(), intent.actor(), fullReason);
       var applied =
           apply(
               system, intent, plan, fullReason, null, () -> purpose.apply(system, plan, progress));

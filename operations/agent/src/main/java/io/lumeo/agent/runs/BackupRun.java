@@ -50,7 +50,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
                 host,
                 Stream.concat(Stream.of(snapshot.uuid()), Stream.ofNullable(options.policy()))
                     .toList())
-            .withName(snapshot.name()),
+            .withName(snapshot.name(), inventory),
         VERB + "-" + snapshot.uuid(),
         "%s to %s".formatted(name, repository.name()),
         () -> {

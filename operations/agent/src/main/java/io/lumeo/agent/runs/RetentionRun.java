@@ -279,10 +279,9 @@ public final class RetentionRun {
     var trash = context.configuration().trash();
     var kind = inventory.volume(snapshot.uuid()).map(Volume::kind).orElse(null);
     var timeToLive = kind == Volume.Kind.CLASSIC_SNAPSHOT ? trash.classic() : trash.thin();
+    var intent = context.intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid());
     return context.attempt(
-        context
-            .intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid())
-            .withName(snapshot.name()),
+        intent.withName(snapshot.name(), inventory),
         new Change.Trash(snapshot.uuid(), timeToLive),
         "%s: %s".formatted(snapshot.name(), reason));
   }

@@ -41,6 +41,16 @@ public record HostSettings(String name, Location location) {
         && driver.matchesLocalSystem(options);
   }
 
+  /// Returns the SYSTEM that names it in addresses. That is its name, except for a pool named
+  /// `local`: in an address, `local` is this host's LVM.
+  public String addressPrefix() {
+    return location
+        .selectingDirectory()
+        .filter(_ -> name.equals("local"))
+        .map(Path::toString)
+        .orElse(name);
+  }
+
   /// Returns the command target: the system's directory if it has one, otherwise these options.
   public RemedyCommandTarget commandTarget(List<String> options) {
     return new RemedyCommandTarget(

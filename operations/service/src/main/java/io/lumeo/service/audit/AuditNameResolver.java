@@ -1,5 +1,6 @@
 package io.lumeo.service.audit;
 
+import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.service.audit.AuditService.AuditRow;
 import java.util.HashMap;
@@ -26,7 +27,8 @@ public final class AuditNameResolver {
   }
 
   /// Formats the first target of a record and the number of others. A UUID next to a path denotes
-  /// the same object. For a new volume, shows the volume instead of its pool.
+  /// the same object. For a new volume, shows the volume instead of its pool. A snapshot is shown
+  /// with its volume.
   public @Nullable String object(AuditRow line) {
     var paths = line.targets().stream().filter(target -> target.contains("/")).toList();
     var objects = paths.isEmpty() ? line.targets() : paths;
@@ -36,7 +38,13 @@ public final class AuditNameResolver {
     if (line.verb().equals("volume.create") && objects.size() == 2) {
       return name(objects.getLast());
     }
-    var first = name(objects.getFirst());
+    if (line.verb().equals("snapshot.create")
+        && objects.size() == 2
+        && line.after().containsKey("name")) {
+      return name(objects.getFirst()) + "@" + name(objects.getLast());
+    }
+    var volume = line.before().get(AuditEntry.ORIGIN_NAME);
+    var first = (volume == null ? "" : volume + "@") + name(objects.getFirst());
     return objects.size() == 1 ? first : "%s (+%d)".formatted(first, objects.size() - 1);
   }
 

@@ -151,7 +151,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     }
     context.warn(
         "taking a snapshot for the agent to transfer; '%s' shows the progress"
-            .formatted(RemedyAction.LIST_MIGRATIONS.of().command()));
+            .formatted(context.command(RemedyAction.LIST_MIGRATIONS.of())));
     run(
         endpoints,
         false,

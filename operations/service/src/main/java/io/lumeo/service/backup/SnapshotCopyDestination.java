@@ -39,13 +39,12 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
   /// @throws IOException if the target is unknown or cannot store snapshots
   public static SnapshotCopyDestination parse(
       String text, Remedy retry, StorageSystemLocator locator) throws IOException {
-    var command = retry.command();
+
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
       throw new StorageException.InvalidArgument(
           ("%1$s is a device, but the target must be a directory; if the device is blank,"
-                  + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s"
-                  + " /mnt/backup")
-              .formatted(HumanFormat.shellQuote(text), command));
+                  + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s")
+              .formatted(HumanFormat.shellQuote(text), command(retry, "/mnt/backup", locator)));
     }
     if (ObjectStores.isBucket(text)) {
       throw new StorageException.InvalidArgument(
@@ -69,8 +68,9 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
       throw new StorageException.InvalidArgument(
           ("cannot copy directly to a remote directory; specify a thin pool on that host"
                   + " (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote &&"
-                  + " %s ./remote")
-              .formatted(system, HumanFormat.shellQuote(text), command));
+                  + " %s")
+              .formatted(
+                  system, HumanFormat.shellQuote(text), command(retry, "./remote", locator)));
     }
     if (system.isEmpty() || system.startsWith("-")) {
       throw new StorageException.InvalidArgument(
@@ -88,6 +88,13 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
   }
 
   /// A bare word could also be a directory or an SSH host, so only a configured name is accepted.
+  private static String command(Remedy retry, String target, StorageSystemLocator locator) {
+    return retry
+        .withArgument("target", target)
+        .withDefaultOptions(locator.options().arguments())
+        .command();
+  }
+
   private static SnapshotCopyDestination configured(String name, StorageSystemLocator locator)
       throws IOException {
     if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {

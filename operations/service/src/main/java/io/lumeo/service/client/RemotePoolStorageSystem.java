@@ -11,6 +11,7 @@ import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
 import io.lumeo.service.client.RemoteDriverMessages.UsageView;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.PlanRecovery;
@@ -364,18 +365,19 @@ record RemotePoolStorageSystem(
 
   @Override
   public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
-    return run(
-        plan,
-        "apply" + ChangeAuditContext.current().map(RemotePoolStorageSystem::query).orElse(""),
-        progress);
+    return run(plan, "apply" + ChangeAuditContext.current().map(this::query).orElse(""), progress);
   }
 
-  private static String query(ChangeAuditContext purpose) {
-    var reason = purpose.reason();
-    return "?verb=%s&reason=%s"
-        .formatted(
-            encode(purpose.verb()),
-            encode(reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH))));
+  /// The server records a person as the actor. It records anything else, such as a policy, in the
+  /// reason, since its own agent did not run that.
+  private String query(ChangeAuditContext purpose) {
+    var actor = purpose.actor();
+    boolean sendsActor = LocalUser.isActor(actor) && !server.runsPreviousRelease();
+    var reason = sendsActor || actor.isEmpty() ? purpose.reason() : actor + ": " + purpose.reason();
+    return "?reason="
+        + encode(reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH)))
+        + (purpose.verb().isEmpty() ? "" : "&verb=" + encode(purpose.verb()))
+        + (sendsActor ? "&actor=" + encode(actor) : "");
   }
 
   /// Sends only the plan's ID: the server executes only plans that it created.

@@ -3,6 +3,8 @@ package io.lumeo.service.environment;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.volume.PoolFiles;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The files or block devices of a pool outside a directory. Each is null if it was not given.
@@ -12,6 +14,21 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
   /// Whether any path is set.
   public boolean isSpecified() {
     return metadata != null || data != null || catalog != null;
+  }
+
+  /// The options that name these paths in a command, with a placeholder for a missing data file.
+  List<String> arguments() {
+    var arguments = new ArrayList<String>();
+    if (metadata != null) {
+      arguments.addAll(List.of("--meta", metadata.toString()));
+    }
+    if (isSpecified()) {
+      arguments.addAll(List.of("--data", data == null ? "FILE" : data.toString()));
+    }
+    if (catalog != null) {
+      arguments.addAll(List.of("--catalog", catalog.toString()));
+    }
+    return arguments;
   }
 
   /// Returns the files of the pool that these paths name.

@@ -10,7 +10,6 @@ import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
 import io.lumeo.state.StateDatabaseLocation;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -126,20 +125,17 @@ public record ProcessEnvironment(
   }
 
   /// The caller's name in the audit log, such as `uid:0`.
-  public String actor() throws IOException {
-    return "uid:" + Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+  public String actor() {
+    return LocalUser.of(variables()).actor();
   }
 
   /// The name of the user who runs the command.
   public String author() {
-    return environment
-        .apply("SUDO_USER")
-        .or(() -> Optional.ofNullable(System.getProperty("user.name")))
-        .orElse("unknown");
+    return LocalUser.of(variables()).name();
   }
 
   /// The caller as the author of a change.
-  public ChangeAuthor manualAuthor() throws IOException {
+  public ChangeAuthor manualAuthor() {
     return ChangeAuthor.manual(actor(), author(), "local");
   }
 }

@@ -95,16 +95,12 @@ public record StorageSystemSelector(
   }
 
   /// The options that make another command select the same system.
-  ///
-  /// @throws StorageException if the pool paths are incomplete
-  public List<String> arguments() throws StorageException {
+  public List<String> arguments() {
     var arguments = new ArrayList<>(hostArguments(""));
     if (directory.isPresent()) {
       arguments.addAll(List.of("--dir", directory.get().toString()));
     }
-    if (paths.isSpecified()) {
-      arguments.addAll(filesAccess().options());
-    }
+    arguments.addAll(paths.arguments());
     return List.copyOf(arguments);
   }
 

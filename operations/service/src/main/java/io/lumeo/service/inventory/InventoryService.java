@@ -60,7 +60,8 @@ public record InventoryService(ServiceContext context) {
         context.observer().attachmentProblems(address == null ? "" : address.system())) {
       if (problem.code() != ProblemCode.LVM_SCANS_VOLUMES) {
         context.warn(
-            "%s; run '%s'".formatted(problem.detail(), RemedyAction.DIAGNOSE.of().command()));
+            "%s; run '%s'"
+                .formatted(problem.detail(), context.command(RemedyAction.DIAGNOSE.of())));
       }
     }
     context

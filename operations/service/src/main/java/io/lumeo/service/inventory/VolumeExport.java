@@ -4,7 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.nbd.NbdExportName;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.RbdAddress;
@@ -37,14 +39,17 @@ public record VolumeExport(
   /// console's `driveOf` writes the same `-drive`.
   private static final int RECONNECT_SECONDS = 600;
 
-  /// @param location the system's directory, or the options that select it, quoted for a shell
+  /// @param options with which the system was located
   /// @throws StorageException.Unavailable if no client can reach the volume now
   static VolumeExport of(
-      ResolvedStorageSystem target, VolumeNameResolver names, Volume volume, String location)
+      ResolvedStorageSystem target,
+      VolumeNameResolver names,
+      Volume volume,
+      StorageSystemSelector options)
       throws IOException {
     var address = volume.attributes().address();
     if (address == null) {
-      throw unreachable(target, names, volume, location);
+      throw unreachable(target, names, volume, options);
     }
     return of(address, volume.readOnly(), volume);
   }
@@ -94,7 +99,10 @@ public record VolumeExport(
   }
 
   private static StorageException unreachable(
-      ResolvedStorageSystem target, VolumeNameResolver names, Volume volume, String location)
+      ResolvedStorageSystem target,
+      VolumeNameResolver names,
+      Volume volume,
+      StorageSystemSelector options)
       throws IOException {
     var name = names.address(volume).quoted();
     var reason = target.missingAddressReason();
@@ -102,18 +110,28 @@ public record VolumeExport(
       return new StorageException.Unavailable(
           "volume %s has no address that clients can connect to: %s".formatted(name, reason.get()));
     }
-    var remedy =
+    var activation =
         names
             .inventory()
             .pool(volume.pool())
-            .map(pool -> pool.traits().remedies().actions().get("activate"))
-            .map(action ->
-                "; run: %s %s"
-                    .formatted(
-                        action.of().command(), action == RemedyAction.SERVE_POOL ? location : name))
-            .orElse("");
-    return new StorageException.Unavailable(
-        "%s is not currently exported%s".formatted(name, remedy));
+            .map(pool -> pool.traits().remedies().actions().get("activate"));
+    var message = "%s is not currently exported".formatted(name);
+    if (activation.isEmpty()) {
+      return new StorageException.Unavailable(message);
+    }
+    var remedy =
+        activation.get() == RemedyAction.SERVE_POOL
+            ? serveRemedy(target, options)
+            : activation.get().of(names.address(volume));
+    return new StorageException.Unavailable(message, remedy.withInstruction("run: {command}"));
+  }
+
+  private static Remedy serveRemedy(ResolvedStorageSystem target, StorageSystemSelector options)
+      throws IOException {
+    return target
+        .directory()
+        .map(directory -> RemedyAction.SERVE_POOL.of(directory.toAbsolutePath().normalize()))
+        .orElseGet(() -> RemedyAction.SERVE_POOL_FILES.of().withOptions(options.arguments()));
   }
 
   private static boolean isNbd(String address) {

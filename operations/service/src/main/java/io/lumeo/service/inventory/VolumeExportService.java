@@ -1,10 +1,6 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.block.StorageException;
-import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -26,16 +22,6 @@ public record VolumeExportService(LocalServiceContext context) {
                 target,
                 names,
                 IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path())),
-                location(target, context.selector())));
-  }
-
-  /// The location of a system, for a command that may run in another directory.
-  private static String location(ResolvedStorageSystem target, StorageSystemSelector options)
-      throws IOException {
-    var directory = target.directory();
-    if (directory.isPresent()) {
-      return HumanFormat.shellQuote(directory.get().toAbsolutePath().normalize().toString());
-    }
-    return String.join(" ", options.arguments().stream().map(HumanFormat::shellQuote).toList());
+                context.selector()));
   }
 }

@@ -259,7 +259,8 @@ public final class VolumeLister {
                 .formatted(
                     HumanFormat.pool(names.address(pool).toString()),
                     problem,
-                    RemedyAction.DIAGNOSE.of().command()));
+                    context.command(
+                        RemedyAction.DIAGNOSE_ADDRESS.of(names.address(pool).system()))));
       }
     }
   }

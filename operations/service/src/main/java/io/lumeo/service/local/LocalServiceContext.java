@@ -275,7 +275,7 @@ public record LocalServiceContext(
   }
 
   @Override
-  public List<String> commandOptions() throws IOException {
+  public List<String> commandOptions() {
     return selector.arguments();
   }
 

@@ -93,7 +93,7 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
             "no agent is running, so these alerts may be stale (last change: %s); run '%s' to check now"
                 .formatted(
                     changed.get().truncatedTo(ChronoUnit.SECONDS),
-                    RemedyAction.DIAGNOSE.of().command()));
+                    context.command(RemedyAction.DIAGNOSE.of())));
       }
       return alerts;
     }

@@ -54,7 +54,7 @@ public record ChannelTestService(LocalServiceContext context) {
       throw new StorageException.NotFound(
           channel == null
               ? "the configuration has no channels; add one with '%s'"
-                  .formatted(RemedyAction.ADD_CHANNEL.of().command())
+                  .formatted(context.command(RemedyAction.ADD_CHANNEL.of()))
               : "the configuration has no channel '%s'".formatted(channel));
     }
     var environment = context.environment();
@@ -75,7 +75,7 @@ public record ChannelTestService(LocalServiceContext context) {
     } else if (store.latestIfSame(store.sources()).isEmpty()) {
       context.warn(
           "the agent uses an older configuration than the one tested; run '%s'"
-              .formatted(RemedyAction.APPLY_CONFIG.of().command()));
+              .formatted(context.command(RemedyAction.APPLY_CONFIG.of())));
     }
     return tested;
   }

@@ -58,7 +58,7 @@ public record ReportService(LocalServiceContext context) {
         context.warn(
             ("no agent is running, so the alerts in this report may be stale; run '%s' to"
                     + " check now")
-                .formatted(RemedyAction.DIAGNOSE.of().command()));
+                .formatted(context.command(RemedyAction.DIAGNOSE.of())));
       }
       boolean asHtml = html || settings.format() == Format.HTML;
       return asHtml ? HtmlReportRenderer.render(data) : MarkdownReportRenderer.render(data);

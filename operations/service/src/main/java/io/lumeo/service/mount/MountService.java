@@ -21,6 +21,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentResolver.Target;
 import io.lumeo.service.volume.HolderService;
@@ -127,7 +128,7 @@ public record MountService(
       @Nullable MountView mount) {}
 
   /// Mounts a volume, unless it is mounted there and works. One of another user's pool needs
-  /// confirmation.
+  /// confirmation, unless that user has run `sudo`.
   ///
   /// @throws IOException if the volume does not exist or is in use, or if the caller is not root or
   ///   declines, or a mount step fails
@@ -399,7 +400,10 @@ public record MountService(
   private void authorize(Target target, boolean isAttached) throws IOException {
     var owner = foreignOwner(target);
     if (owner.isPresent()) {
-      confirmForeign(target, owner.get());
+      if (!belongsToSudoUser(target)) {
+        confirmForeign(target, owner.get());
+      }
+      requireOwnersSocket(target);
     }
     VolumeMounter.requireRoot();
     if (!isAttached
@@ -425,6 +429,14 @@ public record MountService(
     }
   }
 
+  /// The confirmation protects the person at the keyboard from other users. That person could skip
+  /// it with `--yes`, so it does not protect the host from them.
+  private boolean belongsToSudoUser(Target target) throws IOException {
+    try (var trusted = TrustedDirectory.open(target.directory().orElseThrow())) {
+      return trusted.ownerUid() == LocalUser.of(context.environment().variables()).uid();
+    }
+  }
+
   /// The kernel trusts file system metadata, which the pool's owner controls.
   private void confirmForeign(Target target, String owner) throws IOException {
     var directory = target.directory().orElseThrow();
@@ -437,12 +449,17 @@ public record MountService(
       context.warn(warning);
     }
     context.confirm(warning);
+  }
+
+  private static void requireOwnersSocket(Target target) throws IOException {
+    var directory = target.directory().orElseThrow();
     if (target.volume() == null) {
       return; // resolving it over NBD has checked who serves the socket
     }
     var server = PoolServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
-      server.get().open(attachment.volumeUuid()).close(); // fails if another user serves the socket
+      // Fails if another user serves the socket.
+      server.get().open(target.attachment().volumeUuid()).close();
     }
   }
 

@@ -139,7 +139,7 @@ public record PolicyRunService(ServiceContext context) {
               .withInstruction(
                   ("list the policies with '%s', or the snapshots of a removed policy with"
                           + " '{command}'")
-                      .formatted(RemedyAction.LIST_POLICIES.of().command())));
+                      .formatted(context.command(RemedyAction.LIST_POLICIES.of()))));
     }
     return context.collectFromHosts(
         configuration,

@@ -268,7 +268,8 @@ public record PolicyService(ServiceContext context) {
 
   private void warnAboutNewRepositories(String policy, Configuration before, Configuration after)
       throws StorageException {
-    var known = before.policyIds().contains(policy) ? repositoriesOf(policy, before) : List.of();
+    var known =
+        before.policyIds().contains(policy) ? repositoriesOf(policy, before) : List.<String>of();
     repositoriesOf(policy, after).stream()
         .filter(address -> !known.contains(address))
         .forEach(address -> new RepositoryPlacementCheck(context).warnIfInsidePool(address, ""));

@@ -155,7 +155,7 @@ public record PoolService(ServiceContext context) {
         && file.needsSpaceToOverwrite()) {
       context.warn(
           "%s is copy-on-write, so reserved space does not protect its writes; convert it with '%s'"
-              .formatted(file.path(), RemedyAction.MOVE_POOL.of("DIRECTORY").command()));
+              .formatted(file.path(), context.command(RemedyAction.MOVE_POOL.of("DIRECTORY"))));
     }
   }
 

@@ -20,6 +20,7 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.SystemObserver;
 import io.lumeo.service.UserInteraction;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
@@ -49,7 +50,10 @@ public record ServerServiceContext(
 
   @Override
   public String callerName() {
-    return author.actor().replaceFirst("^(user|token):", "");
+    var local = LocalUser.current();
+    return author.actor().equals(local.actor())
+        ? local.name()
+        : author.actor().replaceFirst("^(user|token):", "");
   }
 
   @Override
@@ -120,7 +124,8 @@ public record ServerServiceContext(
 
   @Override
   public ConfigurationStore configurationStore(String system) {
-    return new AgentConfigurationStore(managed(), author.actor());
+    return new AgentConfigurationStore(
+        managed(), LocalUser.isActor(author.actor()) ? callerName() : author.actor());
   }
 
   @Override
@@ -184,7 +189,7 @@ public record ServerServiceContext(
 
   @Override
   public List<String> commandOptions() {
-    return systems.managed().map(all -> all.watch().commandOptions()).orElse(List.of());
+    return systems.commandOptions();
   }
 
   AgentFacade managed() {

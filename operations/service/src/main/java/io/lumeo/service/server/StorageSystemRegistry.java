@@ -89,6 +89,20 @@ public final class StorageSystemRegistry {
         .map(directory -> directory.toAbsolutePath().normalize());
   }
 
+  /// The options that make a command use the server's configuration.
+  public List<String> commandOptions() {
+    return managed.map(all -> all.watch().commandOptions()).orElse(List.of());
+  }
+
+  /// The options that make a command select a system. There are none for the alias of the served
+  /// pool: the commands that use it add their own.
+  public List<String> commandOptions(String system) {
+    return members().stream()
+        .filter(member -> member.name().equals(system))
+        .flatMap(member -> member.commandTarget().options().stream())
+        .toList();
+  }
+
   public HealthOverview statuses() {
     return managed
         .map(all -> all.watch().statuses())

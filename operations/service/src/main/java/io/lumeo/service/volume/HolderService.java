@@ -73,7 +73,8 @@ public record HolderService(ServiceContext context) {
                   summary.formatted(volume.name(), first.name())
                       + (staysBlocked
                           ? "; when its guest has stopped, run '%s --unblock'"
-                              .formatted(RemedyAction.DETACH_VOLUME.of(volume.name()).command())
+                              .formatted(
+                                  context.command(RemedyAction.DETACH_VOLUME.of(volume.name())))
                           : ""));
         });
   }

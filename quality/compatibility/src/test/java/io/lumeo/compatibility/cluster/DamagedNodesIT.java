@@ -158,7 +158,7 @@ class DamagedNodesIT {
       if (!file.startsWith(node.certificates())) {
         throw refusal;
       }
-      assertThat(refusal).hasMessageContaining("'lumeo cluster token'");
+      assertThat(refusal).hasMessageContaining("'lumeo cluster token ROLE'");
       Files.move(node.certificates(), Files.createTempDirectory(directory, "old").resolve("files"));
       var token =
           cluster.lumeo("cluster token " + JsonRecordMapper.enumName(node.peer().role())).strip();

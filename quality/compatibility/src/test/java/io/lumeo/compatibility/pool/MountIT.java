@@ -219,7 +219,7 @@ class MountIT {
     lumeo.run("volume", "create", "e", "1G", "--external-origin", encrypted).expectSuccess();
     var mount = lumeo.run("volume", "mount", "e", mountPoint, "--fs", "xfs");
     assertThat(mount.stderr())
-        .contains("'e' is encrypted; get a device with 'lumeo volume attach e'");
+        .contains("'e' is encrypted; get a device with 'lumeo volume attach e --dir ");
 
     var table = ByteBuffer.allocate(4096).putShort(510, (short) 0x55aa);
     var disk = Files.write(scratch.resolve("partitioned"), table.array());

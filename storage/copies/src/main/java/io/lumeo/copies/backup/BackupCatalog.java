@@ -183,7 +183,7 @@ public final class BackupCatalog {
           RemedyAction.CREATE_REPOSITORY
               .of()
               .withInstruction(
-                  "check that its disk is mounted; if it is lost, create a new one with '{command} ADDRESS', without a name"));
+                  "check that its disk is mounted; if it is lost, create a new one with '{command}', without a name"));
     }
     if (expected != null && !expected.contains(found.orElseThrow())) {
       throw new StorageException.Refused(

@@ -3,6 +3,7 @@ package io.lumeo.storage.naming;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -301,6 +302,13 @@ public final class VolumeNameResolver {
     if (!found.isEmpty()) {
       return requireOne(name, found, this::address, Volume::uuid);
     }
+    if (isInTrash(name) && matches(name, volume -> !isTrashed(volume)).isEmpty()) {
+      throw new StorageException.NotFound(
+          "%s on %s is in the trash".formatted(HumanFormat.sanitize(name), systemName()),
+          RemedyAction.RESTORE_FROM_TRASH
+              .of(new StorageAddress(system, name))
+              .withInstruction("restore it first with '{command}'"));
+    }
     var other = describeMismatch(name, noun);
     if (other.isPresent()) {
       throw new StorageException.NotFound(
@@ -316,9 +324,7 @@ public final class VolumeNameResolver {
       return Optional.of(
           "a %s, not a %s".formatted(others.getFirst().isSnapshot() ? "snapshot" : "volume", noun));
     }
-    if (isInTrash(name)) {
-      return Optional.of("in the trash; restore it first");
-    }
+
     return isPool(name) ? Optional.of("a pool, not a " + noun) : Optional.empty();
   }
 

@@ -445,7 +445,9 @@ public final class VolumeTags {
     if (name.isPresent()) {
       throw new Refused(
           "%s is in the trash".formatted(HumanFormat.sanitize(name.get())),
-          RemedyAction.RESTORE_FROM_TRASH.of().withInstruction("restore it first ({command})"));
+          RemedyAction.RESTORE_FROM_TRASH
+              .of(name.get())
+              .withInstruction("restore it first ({command})"));
     }
   }
 

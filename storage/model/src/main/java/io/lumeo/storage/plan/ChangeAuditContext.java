@@ -5,14 +5,20 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystem;
 import java.util.Optional;
 
-/// The audit verb and reason of the plan that this thread is applying. A driver whose server
+/// The audit verb, actor and reason of the plan that this thread is applying. A driver whose server
 /// [records changes][StorageSystem#recordsChanges] forwards them, since the plan alone does not
 /// distinguish a hold from other tags, or a scheduled snapshot from a manual one.
 ///
-/// @param verb `snapshot.hold`
-/// @param reason who requested the change, and why
-public record ChangeAuditContext(String verb, String reason) {
+/// @param verb `snapshot.hold`; empty for the verb of the change
+/// @param actor who requested the change: `uid:0`, `policy:databases`; empty if unknown
+/// @param reason why
+public record ChangeAuditContext(String verb, String actor, String reason) {
   private static final ScopedValue<ChangeAuditContext> CURRENT = ScopedValue.newInstance();
+
+  /// The context of a step that Lumeo takes by itself.
+  public ChangeAuditContext(String verb, String reason) {
+    this(verb, "", reason);
+  }
 
   /// The current context; empty if the change itself is sufficient for the audit record.
   public static Optional<ChangeAuditContext> current() {
