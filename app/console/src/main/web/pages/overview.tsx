@@ -10,7 +10,7 @@ import { SpaceSummary } from '../components/space.tsx';
 import { Command, State, TONES } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
-import { find, pageOf, useStorage } from '../storage.ts';
+import { find, pageOf, useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { Alerts } from './alerts.tsx';
 import { BackupOverview } from './backup-status.tsx';
@@ -132,6 +132,7 @@ function FirstSteps() {
 /** Shows the resource that will fill up first, with a remedy button. */
 function Earliest({ forecast }: { forecast: Forecast }) {
   const { t, language } = useMessages();
+  const address = useAddress();
   const { system, uuid, target, fullAt, fullFrom, fullTo } = forecast;
   const pool = find(useStorage('pools', system).data, uuid);
   const volume = find(useStorage(target === 'snapshot-store' ? 'snapshots' : 'volumes', system).data, uuid);
@@ -139,7 +140,7 @@ function Earliest({ forecast }: { forecast: Forecast }) {
   return (
     <>
       <p className="figure">
-        {fullAt && day(fullAt, language)} <span>{`${system}:${forecast.object}`}</span>
+        {fullAt && day(fullAt, language)} <span>{address(system, forecast.object)}</span>
       </p>
       <p className="hint">
         {range} · {t.targets[target] ?? target}

@@ -8,12 +8,12 @@ import { Busiest } from '../components/busiest.tsx';
 import { IoHistory } from '../components/io-history.tsx';
 import { Empty, Loaded, Page, Section } from '../components/page.tsx';
 import { Fullness, SpaceSummary } from '../components/space.tsx';
-import { Command, Fact, Facts, Filled, Status, Usage, byStatus } from '../components/widgets.tsx';
+import { byStatus, Fact, Facts, Filled, Status, Usage } from '../components/widgets.tsx';
 import type { Column } from '../components/table.tsx';
 import { Table } from '../components/table.tsx';
 import { to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { at, find, useStorage, useSystem } from '../storage.ts';
+import { at, find, useAddress, useStorage, useSystem } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { GrowPool } from './changes.tsx';
@@ -21,6 +21,7 @@ import { UnreachableHosts } from './hosts.tsx';
 import { PropertiesSection } from './properties.tsx';
 import { ClearDiskErrors, ScrubPool } from './scrub.tsx';
 import { Volumes } from './volumes.tsx';
+import { Suggested } from '../components/suggested.tsx';
 
 /** The pools of all systems in one list. */
 export function PoolsPage() {
@@ -33,8 +34,6 @@ export function PoolsPage() {
   );
 }
 
-const nameOf = ({ system, path }: Located<Pool>): string => `${system}:${path}`;
-
 export function Pools({ system }: { system?: string }) {
   const { t } = useMessages();
   const pools = useStorage('pools', system);
@@ -46,6 +45,8 @@ export function Pools({ system }: { system?: string }) {
     isNumber: true,
     isExtra: true,
   });
+  const address = useAddress();
+  const nameOf = (pool: Located<Pool>): string => address(pool.system, pool.path);
   const columns: Column<Located<Pool>>[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
     { key: 'name', title: t.name, show: nameOf, by: nameOf },
@@ -70,7 +71,7 @@ export function Pools({ system }: { system?: string }) {
   const shown = columns.filter(({ key }) => (key !== 'metadata' || hasMetadata) && (key !== 'reserved' || hasReserved));
   const pageOf = (each: Located<Pool>): string => to('pools', each.system, each.uuid);
   return (
-    <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Command text="lumeo up /srv/pool" />} />}>
+    <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Suggested task="serve-pool" />} />}>
       {(all) => <Table label={t.pages.pools} rows={all} columns={shown} id={pageOf} href={pageOf} />}
     </Loaded>
   );
@@ -79,11 +80,12 @@ export function Pools({ system }: { system?: string }) {
 /** A pool of any system. */
 export function PoolPage({ system, id }: { system: string; id: string }) {
   const { t } = useMessages();
+  const address = useAddress();
   const pools = useStorage('pools', system);
   const pool = find(pools.data, id);
   return (
     <Page
-      title={pool ? nameOf(pool) : id}
+      title={pool ? address(pool.system, pool.path) : id}
       within={{ title: t.pages.pools, href: '/pools' }}
       about={pool && <Status of={pool} />}
       actions={
@@ -118,6 +120,7 @@ export function ExtendPool({ pool, isMetadata = false }: { pool: Located<Pool>; 
 
 function Details({ pool }: { pool: Located<Pool> }) {
   const { t } = useMessages();
+  const address = useAddress();
   const volumes = useStorage('volumes', pool.system).data?.filter(({ poolUuid }) => poolUuid === pool.uuid) ?? [];
   const hasMap = useSystem(pool.system)?.served;
   const allocation = useResource<Allocation>(hasMap ? at(pool.system, 'pools', pool.uuid, 'allocation') : null).data;
@@ -153,7 +156,7 @@ function Details({ pool }: { pool: Located<Pool> }) {
         <Fact name={t.pools.block}>{bytes(pool.unitBytes)}</Fact>
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
-      <PropertiesSection name={nameOf(pool)} path={at(pool.system, 'pools', pool.uuid)} />
+      <PropertiesSection name={address(pool.system, pool.path)} path={at(pool.system, 'pools', pool.uuid)} />
       <IoHistory system={pool.system} uuid={pool.uuid} pool={pool.uuid} />
       <Busiest system={pool.system} pool={pool.uuid} />
       <ForecastCharts uuid={pool.uuid} />
