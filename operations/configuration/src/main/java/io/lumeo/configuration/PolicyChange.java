@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param backups the names of repositories to back up to, in addition to the present ones
 /// @param stoppedBackups the names of repositories to no longer back up to
 /// @param backupRetention counts by their keys under `retention:`, for the repositories in
-///   `backups`, or for all of the policy's if that is empty. A repository that the change adds gets
-///   only these rules; the others keep the rules that are not given
+///   `backups`, or for all of the policy's if that is empty
 /// @param together whether its snapshots and backups form groups; by default, a new policy's do if
 ///   it names several volumes
 /// @param snapshot values by their keys under `snapshot:`, such as `perOrigin`

@@ -114,11 +114,15 @@ public record Pool(
 
   /// The client data that the pool can really hold, and the part that is used or reserved. It is
   /// less than [#data] if that counts replicas or the disk under a sparse file lacks the space, and
-  /// more if the pool extends that file by itself. Everything that decides by free space uses this.
+  /// more if the pool extends that file by itself. Everything that shows free space uses this.
   public SpaceUsage dataCapacity() {
-    if (usable != null) {
-      return usable.capacity();
-    }
+    return usable == null ? rawDataCapacity() : usable.capacity();
+  }
+
+  /// Like [#dataCapacity], but a cluster's values count every replica. Everything that deletes data
+  /// for lack of space uses this, because a cluster's capacity drops when a datanode merely misses
+  /// a heartbeat or enters maintenance.
+  public SpaceUsage rawDataCapacity() {
     return dataFile == null ? data : dataFile.capacity(data);
   }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param retention the retention counts, instead of `keep`
 /// @param backups named repositories to back up to, in addition to the present ones
 /// @param backupRetention the counts to change for `backups`, or for all of the policy's
-///   repositories if that is empty; a repository that the request adds gets only these rules
+///   repositories if that is empty
 /// @param together whether to snapshot and recover the volumes at one point in time; the default if
 ///   several are named
 /// @param perOrigin the maximum number of classic snapshots per volume, 1 to 64

@@ -93,7 +93,7 @@ sealed interface SnapshotCreationDecision {
     }
 
     private SnapshotCreationDecision thin(Pool pool) {
-      var minimum = minimumFree(pool.dataCapacity());
+      var minimum = minimumFree(pool.rawDataCapacity());
       if (!(minimum instanceof AdmissionDecision.Admitted)) {
         return notNow(minimum);
       }
@@ -116,7 +116,7 @@ sealed interface SnapshotCreationDecision {
     private @Nullable String overProvisioningRefusal(Pool pool) {
       var free = new SizeOrPercent.Percent(policy.settings().overProvisioning().freePercent());
       return SnapshotAdmissionChecker.checkMinimumFree(
-                  pool.dataCapacity(),
+                  pool.rawDataCapacity(),
                   new MinFreeSpaceRule(free, MinFreeSpaceRule.Action.REFUSE),
                   List.of(),
                   snapshots,

@@ -90,7 +90,8 @@ public final class TrashPurger {
     return inventory
         .pool(volume.dataPool())
         .filter(Pool::isThin) // these may well be given out
-        .filter(pool -> isNearlyFull(pool.dataCapacity()) || isNearlyFull(pool.metadataCapacity()))
+        .filter(
+            pool -> isNearlyFull(pool.rawDataCapacity()) || isNearlyFull(pool.metadataCapacity()))
         .isPresent();
   }
 

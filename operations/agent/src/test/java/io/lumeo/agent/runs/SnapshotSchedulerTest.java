@@ -24,7 +24,9 @@ import io.lumeo.problem.Message;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.ReplicatedSpace;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -218,6 +220,36 @@ class SnapshotSchedulerTest {
     protection().round(terms);
 
     assertThat(names()).containsExactly(oldest.name(), "home-nightly-20260304T010000Z");
+  }
+
+  @Test
+  void aClusterWhoseDatanodesAreUnresponsiveLosesNoSnapshots() throws Exception {
+    var cluster =
+        new ForwardingStorageSystem(system) {
+          @Override
+          public Inventory inventory() throws StorageException {
+            return withoutCapacity(super.inventory());
+          }
+
+          @Override
+          public Inventory inventory(InventoryScope scope) throws StorageException {
+            return withoutCapacity(super.inventory(scope));
+          }
+        };
+
+    runNightly(
+        protection(AgentFixture.host(cluster)),
+        policies(
+            "- {id: nightly, volumes: [{name: home}], schedule: 0 1 * * *, minimumFree: {amount: 10%, action: delete-oldest}, retention: {minKeep: 1}}"),
+        4);
+
+    assertThat(names()).hasSize(4);
+  }
+
+  private static Inventory withoutCapacity(Inventory inventory) {
+    var full = new ReplicatedSpace(GIB, GIB, 0, 1);
+    return inventory.withPools(
+        inventory.pools().stream().map(pool -> pool.withUsable(full)).toList());
   }
 
   @Test
