@@ -232,7 +232,7 @@ class BackupApiTest {
                     "/api/v1/policies",
                     "{\"volumes\": [\"vol0\"], \"schedule\": \"@weekly\", \"backups\": [\"vault\"], \"backupRetention\": {\"daily\": 33}}")
                 .body())
-        .contains("\"daily\":33");
+        .contains("\"daily\":33", "\"monthly\":12");
 
     assertThat(server.create("POST", policy + "/run", "").body()).contains("backed up to");
     await().until(() -> server.own("GET", policy, "").body().contains("\"backedUpAt\":\""));

@@ -257,11 +257,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
             "no repository is named '%s'".formatted(ConfigErrorText.sanitize(name)),
             RemedyAction.ADD_REPOSITORY.of().withInstruction("add it with '{command}'"));
       }
-      var entry = Map.of("name", name);
-      all.add(
-          requested.backupRetention().isEmpty()
-              ? entry
-              : withRetention(entry, RetentionConfigSection.only(requested.backupRetention())));
+      all.add(Map.of("name", name));
     }
     if (!requested.backupRetention().isEmpty()) {
       if (all.isEmpty()) {

@@ -63,7 +63,7 @@ record PolicyCommands(CliSession session) {
               description = "Policy name (default: the name of the first volume).")
           @Nullable String name)
       throws IOException {
-    var settings = options.change();
+    var settings = options.newPolicy();
     if (settings.schedule() == null) {
       throw new StorageException.InvalidArgument(
           "specify a schedule with --hourly, --daily, --weekly or --schedule CRON");

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
+import io.lumeo.configuration.settings.RetentionConfigSection;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -133,6 +134,14 @@ final class PolicyOptions extends ConfigEditOptions {
       names = {"-y", "--yes"},
       description = "Do not ask before existing backups get another retention.")
   boolean yes;
+
+  /// The settings of a new policy, whose backups have only the given rules.
+  PolicyChange newPolicy() throws StorageException {
+    var change = change();
+    return change.backupRetention().isEmpty()
+        ? change
+        : change.withBackupRetention(RetentionConfigSection.only(change.backupRetention()));
+  }
 
   PolicyChange change() throws StorageException {
     var schedules =

@@ -241,12 +241,8 @@ class PolicyEditingTest {
   void newBackupsKeepOnlyTheGivenRulesAsInRestic(String options, String rules) {
     lumeo.environment.put("RESTIC_PASSWORD", "secret");
     init("usb " + directory.resolve("usb"));
-    init("nas " + directory.resolve("nas"));
-
     assertThat(lumeo.ok("policy add photos --daily --backup usb " + options))
         .contains("usb, which keeps " + rules);
-    assertThat(lumeo.ok("policy set photos --backup nas --keep-hourly 5"))
-        .contains("usb, which keeps " + rules, "nas, which keeps 5 hourly, never");
   }
 
   @Test
