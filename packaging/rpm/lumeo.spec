@@ -31,8 +31,9 @@ cp -al "%{lumeo_root}/." "%{buildroot}"
 getent passwd lumeo >/dev/null ||
   useradd --system --user-group --no-create-home --home-dir /var/lib/lumeo --shell /sbin/nologin --comment Lumeo lumeo
 
-%post
-if [ "$1" -eq 1 ]; then set -- configure ''; else set -- configure upgrade; fi
+# During %%post, the JARs of the previous release are still on the class path. The attributes in %%files do the work of a first installation.
+%posttrans
+set -- configure upgrade
 %include %{lumeo_scripts}/postinst
 
 %preun
