@@ -175,6 +175,6 @@ class PackagingIT {
     var process =
         new ProcessBuilder(script.toString(), directory.toString(), "jdk", classPath).start();
     assertThat(process.waitFor()).isZero();
-    return directory.resolve("lumeo").toRealPath();
+    return directory.resolve("current").toRealPath();
   }
 }

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("bin")
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
-  private static final Path BUILT = ROOT.resolve("app/server/target/lumeo");
+  private static final Path BUILT = ROOT.resolve("app/server/target/current");
   private static final List<String> DIRECTORIES =
       List.of(
           "base", "engine", "net", "storage", "cluster", "drivers", "operations", "app", "quality");
@@ -84,7 +84,7 @@ class FirstUseOfACheckoutIT {
         #!/usr/bin/env bash
         set -e
         echo "$@" >>%1$s
-        touch app/server/target/lumeo/built
+        touch app/server/target/current/built
         """
             .formatted(calls));
   }
@@ -133,7 +133,7 @@ class FirstUseOfACheckoutIT {
         echo once >>%1$s
         until [ "$(wc -l <%1$s)" -gt 1 ] || grep -q -- "-> FLOCK .*:$(stat -c %%i %2$s) " /proc/locks; do :; done
         """
-            .formatted(trainings, checkout.resolve("app/server/target/lumeo")));
+            .formatted(trainings, checkout.resolve("app/server/target/current")));
 
     var other = CompletableFuture.supplyAsync(() -> lumeo.run("--version"));
     lumeo.run("--version").expectSuccess();
@@ -178,7 +178,7 @@ class FirstUseOfACheckoutIT {
         #!/bin/sh
         echo once >>%1$s
         until [ "$(wc -l <%1$s)" -gt 1 ] || grep -q -- "-> FLOCK .*:$(stat -c %%i app/server) " /proc/locks; do :; done
-        touch app/server/target/lumeo/built
+        touch app/server/target/current/built
         """
             .formatted(calls));
 
@@ -252,7 +252,7 @@ class FirstUseOfACheckoutIT {
 
   /// Provides the build output without the AOT training files, to save time.
   private void buildWithoutTraining() throws IOException {
-    var built = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
+    var built = Files.createDirectories(checkout.resolve("app/server/target/current"));
     ExternalTool.named("cp")
         .run(
             "-r",
@@ -298,7 +298,7 @@ class FirstUseOfACheckoutIT {
 
   /// Returns the only build artifact with the given suffix and prefix.
   private Path only(String end, String begin) throws IOException {
-    try (var files = Files.walk(checkout.resolve("app/server/target/lumeo"))) {
+    try (var files = Files.walk(checkout.resolve("app/server/target/current"))) {
       var found =
           files
               .filter(file -> file.getFileName().toString().startsWith(begin))

@@ -31,9 +31,9 @@ class StockMachineIT {
       cat ../up.log
       test -s app/console/target/classes/io/lumeo/console/index.html
       test ! -e app/server/target/test-classes
-      ls app/server/target/lumeo/*.aot
+      ls app/server/target/current/*.aot
       ./dev test HumanFormatTest
-      test -z "$(find -L app/server/target/lumeo/lib */*/target/classes/io -type f -newer ../up.log \\( -name '*.jar' -o -name '*.class' \\) \\
+      test -z "$(find -L app/server/target/current/lib */*/target/classes/io -type f -newer ../up.log \\( -name '*.jar' -o -name '*.class' \\) \\
         ! -path 'quality/*')"
       test "$(ls app/server/target/builds | wc -l)" = 1
       bin/lumeo volume list
@@ -69,7 +69,8 @@ class StockMachineIT {
             "user",
             TWO_COMMANDS
                 + """
-                touch app/server/src/main/java/module-info.java
+                sudo bin/lumeo --version
+                rm app/server/target/current/built
                 sudo bin/lumeo --version
                 test -z "$(find ~ -user root)"
                 """);
