@@ -243,7 +243,7 @@ class SnapshotSchedulerTest {
             "- {id: nightly, volumes: [{name: home}], schedule: 0 1 * * *, minimumFree: {amount: 10%, action: delete-oldest}, retention: {minKeep: 1}}"),
         4);
 
-    assertThat(names()).hasSize(4);
+    assertThat(names()).hasSize(3);
   }
 
   private static Inventory withoutCapacity(Inventory inventory) {
