@@ -32,7 +32,9 @@ public record AttachmentStatus(
   public Message description() {
     return fileSystem == null
         ? Message.of("'%s' is attached as %s", attachment.displayName(), device)
-        : Message.of("'%s' is mounted at %s", attachment.displayName(), fileSystem.mountPoint());
+        : Message.of(
+            "'%s' is mounted at %s",
+            attachment.displayName(), String.valueOf(fileSystem.mountPoint()));
   }
 
   /// Returns the remedy that ends the attachment, from any working directory.

@@ -47,7 +47,7 @@ final class PoolCreateCommand implements Callable<Integer> {
             ? RemedyAction.SERVE_POOL.of(where)
             : RemedyAction.SERVE_POOL_FILES.of();
     var sentence =
-        ("pool of %s with %s blocks created in %s; serve it with '%s' or add a volume with '%s'")
+        "pool of %s with %s blocks created in %s; serve it with '%s' or add a volume with '%s'"
             .formatted(
                 ByteSize.format(pool.dataSizeBytes()),
                 ByteSize.format(pool.dataBlockSizeBytes()),

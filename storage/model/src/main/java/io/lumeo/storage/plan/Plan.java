@@ -83,14 +83,16 @@ public record Plan(
   }
 
   private Plan describedBy(Message added) {
-    var known = messages == null ? Stream.<Message>empty() : messages.stream();
-    return withMessages(Stream.concat(known, Stream.of(added)).toList());
+    return withMessages(Stream.concat(knownMessages(), Stream.of(added)).toList());
+  }
+
+  private Stream<Message> knownMessages() {
+    return messages == null ? Stream.empty() : messages.stream();
   }
 
   /// Returns the message for one of this plan's texts.
   public Message message(String text) {
-    return Stream.ofNullable(messages)
-        .flatMap(List::stream)
+    return knownMessages()
         .filter(message -> message.text().equals(text))
         .findFirst()
         .orElseGet(() -> Message.verbatim(text));
