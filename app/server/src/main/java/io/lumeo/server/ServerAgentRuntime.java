@@ -225,6 +225,11 @@ public final class ServerAgentRuntime implements Closeable {
     }
 
     @Override
+    public Optional<Path> directory() {
+      return Optional.of(dir);
+    }
+
+    @Override
     public Duration clientGrace() {
       return Duration.ofSeconds(2);
     }

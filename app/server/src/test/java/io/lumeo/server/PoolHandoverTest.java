@@ -5,23 +5,31 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.PoolHandoverRequest;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// A server starts while a command has its pool open.
 class PoolHandoverTest extends LumeoServerTestBase {
@@ -64,6 +72,30 @@ class PoolHandoverTest extends LumeoServerTestBase {
     }
     assertThat(command.inventory().volumes()).as("from the files again").hasSize(2);
     assertThat(directory).isDirectoryNotContaining("glob:**.wanted");
+  }
+
+  /// Root keeps its own state for another user's pool.
+  @Test
+  void anInspectionIsNotTakenForAbandonedFromAnotherState(@TempDir Path otherState)
+      throws Exception {
+    var abandoned = new ArrayList<UnfinishedPlan>();
+    VolumeFileSystemInspector inspector =
+        (_, _, _, _) -> {
+          abandoned.addAll(command.recovery().unfinishedPlans());
+          throw new StorageException.Cancelled("inspected");
+        };
+    var root =
+        new DirectoryPoolStorageSystem(
+            "other", directory, inspector, otherState, InstantSource.system(), new Random(2));
+    var request =
+        new SnapshotInspectionRequest(snapshot, true, List.of(), Map.of(), List.of(), null);
+
+    try (var _ = start()) {
+      assertThatThrownBy(() -> root.data().inspect(request, ProgressMonitor.none()))
+          .hasMessageContaining("inspected");
+    }
+
+    assertThat(abandoned).isEmpty();
   }
 
   @Test

@@ -1,8 +1,10 @@
 package io.lumeo.pools;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /// Opens a pool on demand. The pool is closed between uses, so that other processes can open it.
 public interface PoolConnector {
@@ -13,6 +15,11 @@ public interface PoolConnector {
 
   /// Returns the command-line options that select the pool: `--dir /srv/pool`.
   List<String> options();
+
+  /// Returns the pool's directory; empty if it has only files.
+  default Optional<Path> directory() {
+    return Optional.empty();
+  }
 
   /// Returns whether an open pool is to be closed when a server [asks][PoolHandoverRequest] for it.
   default boolean yieldsToServer() {

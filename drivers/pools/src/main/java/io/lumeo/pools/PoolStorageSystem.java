@@ -92,6 +92,11 @@ public final class PoolStorageSystem
   private final PlanJournal<PoolPlanStep> journal;
   private final List<String> options;
   private final PoolLockManager locks;
+
+  /// These belong to the pool, because a command and the pool's server may have different state
+  /// directories, and the server removes every inspection's clone that it finds unlocked.
+  private final PoolLockManager inspectionLocks;
+
   private final InstantSource clock;
   private final RandomGenerator random;
 
@@ -136,6 +141,11 @@ public final class PoolStorageSystem
         new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), PoolPlanStep.class);
     this.options = access.options();
     this.locks = new PoolLockManager(stateDirectory.resolve("locks").resolve(name));
+    this.inspectionLocks =
+        access
+            .directory()
+            .map(pool -> new PoolLockManager(pool.resolve("inspections")))
+            .orElse(locks);
     this.clock = clock;
     this.random = random;
     this.connections = new SharedPoolConnection(access);
@@ -731,6 +741,10 @@ public final class PoolStorageSystem
   private CloneBasedInspector inspections(
       StorageSystem pool, CloneBasedInspector.CloneViewer viewer) {
     return new CloneBasedInspector(
-        pool, viewer, host::removeLeftover, locks, () -> PlanId.generate(clock.instant(), random));
+        pool,
+        viewer,
+        host::removeLeftover,
+        inspectionLocks,
+        () -> PlanId.generate(clock.instant(), random));
   }
 }

@@ -90,6 +90,11 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
       }
 
       @Override
+      public Optional<Path> directory() {
+        return Optional.of(directory);
+      }
+
+      @Override
       public boolean yieldsToServer() {
         return true;
       }

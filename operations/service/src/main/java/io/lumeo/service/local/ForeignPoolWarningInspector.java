@@ -3,6 +3,7 @@ package io.lumeo.service.local;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.service.environment.LocalUser;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -11,7 +12,8 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /// An inspector decorator that warns before it mounts a volume of another user's pool. It does not
-/// prompt: the configuration lists the pool, and inspections run unattended.
+/// prompt: the configuration lists the pool, and inspections run unattended. The pool of the user
+/// who ran `sudo` is not another user's.
 ///
 /// @param pool the pool directory
 record ForeignPoolWarningInspector(
@@ -37,6 +39,7 @@ record ForeignPoolWarningInspector(
     try (var directory = TrustedDirectory.open(pool)) {
       directory
           .foreignOwner()
+          .filter(_ -> directory.ownerUid() != LocalUser.current().uid())
           .map(owner ->
               "mounting a volume of the pool in %s, which belongs to user %s"
                   .formatted(pool, owner))
