@@ -240,16 +240,17 @@ class ToolchainIT {
   }
 
   @Test
-  void mavenTrustsTheCertificateAuthoritiesOfTheMachine() {
+  void mavenAndNpmTrustTheCertificateAuthoritiesOfTheMachine() {
     var trusted =
         bash(
             """
-            openssl req -x509 -newkey ed25519 -nodes -keyout key -subj /CN=proxy -out proxy.pem
-            cat /etc/ssl/certs/ca-certificates.crt proxy.pem >bundle
-            mkdir -p $cache; ln -s "$JAVA_HOME" $cache/jdk
-            eval "$(variables=SSL_CERT_FILE=bundle setup jdk | grep MAVEN_OPTS)"
-            store=${MAVEN_OPTS#*trustStore=}
-            "$JAVA_HOME/bin/keytool" -list -v -keystore $store -storepass changeit
+                openssl req -x509 -newkey ed25519 -nodes -keyout key -subj /CN=proxy -out proxy.pem
+                cat /etc/ssl/certs/ca-certificates.crt proxy.pem >bundle
+                mkdir -p $cache; ln -s "$JAVA_HOME" $cache/jdk
+                eval "$(variables='SSL_CERT_FILE=bundle LUMEO_MIRROR=mirror' setup jdk node | grep -v PATH=)"
+            test "$NODE_EXTRA_CA_CERTS" = bundle
+                store=${MAVEN_OPTS#*trustStore=}
+                "$JAVA_HOME/bin/keytool" -list -v -keystore $store -storepass changeit
             """);
 
     assertThat(trusted.expectSuccess().stdout()).contains("Owner: CN=proxy");
