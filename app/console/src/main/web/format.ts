@@ -51,6 +51,11 @@ export function latency(seconds: number | null | undefined): string {
   return `${Number(value.toPrecision(3))} ${unit}`;
 }
 
+/** Joins the words of a command, quoted for a shell where necessary. */
+export function commandLine(words: string[]): string {
+  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
+}
+
 export function count(value: number, language: string): string {
   return new Intl.NumberFormat(language).format(value);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ago, bytes, parseBytes, percent } from '../../main/web/format.ts';
+import { ago, bytes, commandLine, parseBytes, percent } from '../../main/web/format.ts';
 
 test('a size has three figures at most, and none that say nothing', () => {
   expect(bytes(0)).toBe('0 B');
@@ -44,4 +44,8 @@ test('a moment is told from now, in the language of the reader', () => {
   expect(ago('2026-12-23T12:00:00Z', 'en', now)).toBe('in 5 days');
   expect(ago('2026-12-18T11:59:40Z', 'en', now)).toBe('now');
   expect(ago('2026-12-18T09:00:00Z', 'zh-CN', now)).toBe('3小时前');
+});
+
+test('a command is quoted for a shell', () => {
+  expect(commandLine(['/my bin/lumeo', 'pool', 'message', 'delete 1', '--dir', "/it's"])).toBe(`'/my bin/lumeo' pool message 'delete 1' --dir '/it'\\''s'`);
 });

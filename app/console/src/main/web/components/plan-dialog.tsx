@@ -5,6 +5,7 @@ import type { Change, Message, Plan, RemedyResult, RunLine } from '../api/model.
 import type { Method } from '../api/request.ts';
 import { change } from '../api/request.ts';
 import { actionName } from '../audit-actions.ts';
+import { commandLine } from '../format.ts';
 import type { Localized } from '../message-text.ts';
 import { localized, messageOf } from '../message-text.ts';
 import { useMessages } from '../messages/index.ts';
@@ -133,7 +134,7 @@ function Steps({ plan, messages }: { plan: Plan; messages: Message[] }) {
           {plan.steps.map((step) => (
             <li key={step.title}>
               <Text of={shown(step.title)} />
-              {step.arguments.length > 0 && <code lang="en">{step.arguments.join(' ')}</code>}
+              {step.arguments.length > 0 && <code lang="en">{commandLine(step.arguments)}</code>}
             </li>
           ))}
         </ol>

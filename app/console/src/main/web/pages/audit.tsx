@@ -3,7 +3,7 @@ import { useResource } from '../api/live.ts';
 import type { AuditRecord, Schemas } from '../api/model.ts';
 import { change, get } from '../api/request.ts';
 import { actionName, isIntent, named } from '../audit-actions.ts';
-import { count, moment } from '../format.ts';
+import { commandLine, count, moment } from '../format.ts';
 import { Action } from '../components/action.tsx';
 import { Check } from '../components/dialog.tsx';
 import { Empty, Loaded, Page } from '../components/page.tsx';
@@ -111,7 +111,7 @@ function Record({ record }: { record: AuditRecord }) {
         {record.commands.length > 0 && (
           <>
             <h3>{t.audit.commands}</h3>
-            <pre>{record.commands.map((words) => words.join(' ')).join('\n')}</pre>
+            <pre>{record.commands.map(commandLine).join('\n')}</pre>
           </>
         )}
       </details>

@@ -43,9 +43,11 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
     var given =
         remedy.withOptions(invocation.withLostVariables(remedy.options(), syntax.needsRoot()));
     var arguments = arguments(syntax, withSelectorArguments(syntax, given));
-    return Stream.concat(
-            Stream.of(invocation.program(syntax.needsRoot()), arguments),
+    return Stream.of(
+            invocation.program(syntax.needsRoot()).stream().map(HumanFormat::shellQuote),
+            Stream.of(arguments),
             acceptedOptions(syntax, given).stream().map(HumanFormat::shellQuote))
+        .flatMap(words -> words)
         .collect(Collectors.joining(" "));
   }
 

@@ -71,11 +71,9 @@ public record ProgramInvocation(
     return find(variables.get("PATH").orElse(""), program).findAny().isPresent();
   }
 
-  /// The start of a command line, quoted for a shell.
-  String program(boolean needsRoot) {
-    return usesSudo(needsRoot)
-        ? "sudo " + HumanFormat.shellQuote(nameUnderSudo)
-        : HumanFormat.shellQuote(name);
+  /// The first words of a command line, unquoted.
+  public List<String> program(boolean needsRoot) {
+    return usesSudo(needsRoot) ? List.of("sudo", nameUnderSudo) : List.of(name);
   }
 
   /// Adds options for the variables that `sudo` would remove from the environment.

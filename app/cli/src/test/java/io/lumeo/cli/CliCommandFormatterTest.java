@@ -1,5 +1,7 @@
 package io.lumeo.cli;
 
+import io.lumeo.cli.pools.CliPoolCommandFormatter;
+import io.lumeo.pools.PoolAction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.BuiltInAlertRules;
@@ -64,6 +66,20 @@ class CliCommandFormatterTest {
         .isEqualTo("sudo %s volume attach v --dir demo", launcher);
     assertThat(format(list, launcher, 0, Map.of("SUDO_UID", "1000"))).startsWith("sudo ");
     assertThat(format(list, launcher, 998, Map.of())).as("a service's user").startsWith("sudo ");
+  }
+
+  @Test
+  void theStepsOfAPlanNameTheProgramAsRemediesDo(@TempDir Path bin) {
+    var launcher = bin.resolve("lumeo");
+    for (int uid : List.of(0, 998, 1000)) {
+      var invocation = ProgramInvocation.of(launcher, uid, _ -> Optional.empty());
+      var step =
+          new CliPoolCommandFormatter(invocation).format(new PoolAction.ClearErrors(), List.of());
+
+      assertThat(String.join(" ", step))
+          .contains(launcher.toString())
+          .isEqualTo(format(RemedyAction.CLEAR_POOL_ERRORS.of(), launcher, uid, Map.of()));
+    }
   }
 
   private static String format(

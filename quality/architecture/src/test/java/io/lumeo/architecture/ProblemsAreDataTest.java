@@ -35,8 +35,6 @@ class ProblemsAreDataTest {
             "CommandAliases",
             "ExitCode",
             "LumeoCommand",
-            // The steps of a plan, which Lumeo itself runs.
-            "CliPoolCommandFormatter",
             // They start the program.
             "NodeProcessSupervisor",
             "SystemServiceCommands",

@@ -1,5 +1,6 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.ProgramInvocation;
 import io.lumeo.pools.PoolAction;
 import io.lumeo.pools.PoolAction.Clone;
 import io.lumeo.pools.PoolAction.Configure;
@@ -31,17 +32,25 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Formats the steps of a pool's plan as `lumeo` commands. Stateless.
+/// Formats the steps of a pool's plan as commands that work in the user's shell. Stateless.
 public final class CliPoolCommandFormatter implements PoolCommandFormatter {
+  private final ProgramInvocation invocation;
+
   /// Called by [java.util.ServiceLoader].
-  public CliPoolCommandFormatter() {}
+  public CliPoolCommandFormatter() {
+    this(ProgramInvocation.current());
+  }
+
+  public CliPoolCommandFormatter(ProgramInvocation invocation) {
+    this.invocation = invocation;
+  }
 
   @Override
   public List<String> format(PoolAction action, List<String> options) {
     var arguments = arguments(action);
     return arguments.isEmpty()
         ? List.of()
-        : Stream.of(List.of("lumeo"), arguments, options).flatMap(List::stream).toList();
+        : Stream.of(invocation.program(false), arguments, options).flatMap(List::stream).toList();
   }
 
   private static List<String> arguments(PoolAction action) {
