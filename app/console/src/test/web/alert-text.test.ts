@@ -46,6 +46,8 @@ test('what was done is said in words, and of what by its name', () => {
   expect(actionName('moon.land', en)).toBe('moon.land');
   expect(named('volumes/mail/rollback')).toBe('mail');
   expect(named('systems/db1/volumes/home')).toBe('db1 / home');
+  expect(named('systems/local/volumes/home')).toBe('home');
+  expect(named('07da8d60-6630-33b6-8c21-3701fe345f1d, 17da8d60-6630-33b6-8c21-3701fe345f1d')).toBe('');
   expect(named('vg0/home')).toBe('vg0/home');
   expect(named('07da8d60-6630-33b6-8c21-3701fe345f1d')).toBe('');
   expect(named('00000a-f738-9d28-2073-0b90-01a9-6d4e76')).toBe('');

@@ -183,7 +183,7 @@ export const en = {
     'token.create': 'Create a token',
     'token.delete': 'Delete a token',
     'trash.delete': 'Delete permanently',
-    'trash.purge': 'Empty the trash',
+    'trash.purge': 'Purge from the trash',
     'trash.restore': 'Restore from the trash',
     'user.change': 'Change a user',
     'user.create': 'Add a user',

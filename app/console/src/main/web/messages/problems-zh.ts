@@ -369,7 +369,7 @@ export const problemsZh: Record<string, string> = {
   'invalid-argument.title': '输入无效',
   'not-found.title': '未找到',
   'already-exists.title': '名称已存在',
-  'busy.title': '已用',
+  'busy.title': '使用中',
   'denied.title': '没有权限',
   'read-only.title': '不接受写入',
   'unsupported.title': '无法执行',

@@ -180,7 +180,7 @@ export const zh: Messages = {
     'token.create': '创建令牌',
     'token.delete': '删除令牌',
     'trash.delete': '从回收站彻底删除',
-    'trash.purge': '清空回收站',
+    'trash.purge': '从回收站清除',
     'trash.restore': '从回收站恢复',
     'user.change': '修改用户',
     'user.create': '添加用户',

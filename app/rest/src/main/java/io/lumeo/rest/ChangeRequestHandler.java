@@ -131,7 +131,7 @@ final class ChangeRequestHandler {
     }
     request.body().raw(); // while the client still sends it
     start.allow();
-    var object = RequestAuditTracker.object(route, request);
+    var object = namedObject(route, request, call.caller());
     var task =
         tasks.start(
             call.caller(),
@@ -145,6 +145,17 @@ final class ChangeRequestHandler {
               return route.role() == UserRole.ADMINISTRATOR ? null : response.recordableTree();
             });
     return ApiResponse.accepted(TaskEndpoints.TASKS + "/" + task.id(), task);
+  }
+
+  /// The path of a task's target, with its name instead of its UUID. The name is looked up now,
+  /// because the task may delete the target.
+  private String namedObject(ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
+    var path = RequestAuditTracker.object(route, request);
+    var target = route.isStorageChange() ? readResource(route, request, caller).tree() : null;
+    var name = Json.at(target, "originalName") instanceof String former ? former : Json.at(target, "name");
+    return name instanceof String known && Json.at(target, "uuid") instanceof String uuid
+        ? path.replace(uuid, known)
+        : path;
   }
 
   /// Field updates are serialized per object, or two could both match the same version. Other

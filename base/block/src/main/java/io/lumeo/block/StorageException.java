@@ -62,7 +62,7 @@ public abstract sealed class StorageException extends IOException
     var text = "could not %s: %s".formatted(action, problem.detail());
     var remedies = problem.remedies().toArray(Remedy[]::new);
     return switch (failure) {
-      case StorageException known -> known.withMessage(text, remedies);
+      case StorageException known -> known.withMessage(Message.verbatim(text), remedies);
       case InterruptedIOException _ -> new Cancelled(text);
       default -> new CommandFailed(text, failure, remedies);
     };
@@ -74,28 +74,29 @@ public abstract sealed class StorageException extends IOException
     if (remedies.equals(problem.remedies())) {
       return this;
     }
-    var copy = withMessage(problem.detail(), remedies.toArray(Remedy[]::new));
+    var copy = withMessage(reason, remedies.toArray(Remedy[]::new));
     copy.setStackTrace(getStackTrace());
     return copy;
   }
 
-  private StorageException withMessage(String text, Remedy[] remedies) {
+  private StorageException withMessage(Message message, Remedy[] remedies) {
+    var text = message.text();
     return switch (this) {
-      case NotFound _ -> new NotFound(text, remedies);
-      case AlreadyExists _ -> new AlreadyExists(text, remedies);
-      case InvalidArgument _, OutOfRange _ -> new InvalidArgument(text, remedies);
-      case ReadOnly _ -> new ReadOnly(text, remedies);
-      case Refused _ -> new Refused(text, remedies);
-      case StalePlan _ -> new StalePlan(text, remedies);
-      case Busy _ -> new Busy(text, remedies);
-      case OutOfSpace full -> new OutOfSpace(text, full.missingBytes(), remedies);
-      case Denied _ -> new Denied(text, remedies);
-      case Damaged _ -> new Damaged(text, this, remedies);
+      case NotFound _ -> new NotFound(message, remedies);
+      case AlreadyExists _ -> new AlreadyExists(message, remedies);
+      case InvalidArgument _, OutOfRange _ -> new InvalidArgument(message, remedies);
+      case ReadOnly _ -> new ReadOnly(message, remedies);
+      case Refused _ -> new Refused(message, remedies);
+      case StalePlan _ -> new StalePlan(message, remedies);
+      case Busy _ -> new Busy(message, remedies);
+      case OutOfSpace full -> new OutOfSpace(message, full.missingBytes(), remedies);
+      case Denied _ -> new Denied(message, remedies);
+      case Damaged _ -> message.template() == null ? new Damaged(text, this, remedies) : new Damaged(message, remedies);
       case CommandFailed _ -> new CommandFailed(text, this, remedies);
       case TimedOut _ -> new TimedOut(text, remedies);
       case Unavailable _ -> new Unavailable(text, this, remedies);
       case PartiallyApplied _ -> new PartiallyApplied(text, this, remedies);
-      case Unsupported _ -> new Unsupported(text, remedies);
+      case Unsupported _ -> new Unsupported(message, remedies);
       case Cancelled _ -> new Cancelled(text, remedies);
     };
   }

@@ -1,5 +1,7 @@
 package io.lumeo.block;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.problem.RemedyAction;
@@ -45,6 +47,23 @@ class StorageExceptionTest {
       assertThat(wrapped.problem().detail()).isEqualTo("could not look: x");
       assertThat(wrapped.problem().remedies()).containsExactly(remedy);
       assertThat(StorageException.from("look", failure)).isSameAs(failure);
+    }
+  }
+
+  @Test
+  void changingTheRemediesKeepsTheTemplateForTranslation() throws ReflectiveOperationException {
+    var message = Message.of("'%s' is mounted at %s", "web", "/srv");
+    var remedies = new Remedy[] {Remedy.manual("wait")};
+    for (var type : subclassesOf(StorageException.class).toList()) {
+      for (var constructor : type.getConstructors()) {
+        if (List.of(constructor.getParameterTypes()).equals(List.of(Message.class, Remedy[].class))) {
+          var failure = (StorageException) constructor.newInstance(message, remedies);
+          var changed = failure.mapRemedies(remedy -> remedy.withInstruction("retry"));
+
+          assertThat(changed).hasSameClassAs(failure).hasMessageEndingWith("retry");
+          assertThat(changed.reason()).isEqualTo(message);
+        }
+      }
     }
   }
 
