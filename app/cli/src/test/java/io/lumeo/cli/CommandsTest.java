@@ -169,6 +169,16 @@ class CommandsTest {
   }
 
   @Test
+  void rollingBackAVolumeInTheTrashSuggestsRestoringIt() throws Exception {
+    ok("volume", "create", "v", "8M");
+    ok("snapshot", "create", "v@a");
+    ok("volume", "delete", "v");
+
+    assertThat(lumeo.run("snapshot", "rollback", "v@a", "--yes").err())
+        .contains("is in the trash; restore it first with 'lumeo trash restore v");
+  }
+
+  @Test
   void spaceThatOnlySnapshotsShareIsShownAndPredicted() throws Exception {
     ok("volume", "create", "v", "8M");
     fill("v", 32);

@@ -11,6 +11,9 @@ import java.util.Optional;
 ///
 /// Thread-safe.
 public final class LocalCommandRunner implements CommandRunner {
+  /// The name of this machine in messages.
+  public static final String HOST = "this host";
+
   private final boolean sudo;
 
   private LocalCommandRunner(boolean sudo) {
@@ -30,7 +33,7 @@ public final class LocalCommandRunner implements CommandRunner {
 
   @Override
   public String host() {
-    return "this host";
+    return HOST;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.lumeo.helper;
 
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -33,7 +34,7 @@ public final class RootHelperClient implements CommandRunner {
 
   @Override
   public String host() {
-    return "this host";
+    return LocalCommandRunner.HOST;
   }
 
   @Override

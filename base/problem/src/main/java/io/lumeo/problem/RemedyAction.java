@@ -74,7 +74,7 @@ public enum RemedyAction {
   MAINTAIN_LVM("task", "name"),
   LIST_POLICIES,
   ADD_POLICY,
-  EDIT_POLICY("policy"),
+  EDIT_POLICY("policy", "repository"),
   SHOW_POLICY("policy"),
   RUN_POLICY("policy"),
   PREVIEW_POLICY("policy"),

@@ -162,14 +162,18 @@ final class BackupCommands {
             uploadLimit == null ? null : uploadLimit.bytes(),
             variables);
     var added = backups(options).addRepository(spec, options.reason);
+    var next =
+        added.warning() == null
+            ? RemedyAction.BACK_UP_DAILY.of("", repository).withInstruction("use it with '{command}'")
+            : RemedyAction.ADD_REPOSITORY.of().withInstruction("add one elsewhere with '{command}'");
     return session.finish(
         options,
         "add repository '%s' at %s".formatted(repository, added.address()),
-        "added repository '%s' at %s; use it with '%s'"
+        "added repository '%s' at %s; %s"
             .formatted(
                 repository,
                 added.address(),
-                options.command(RemedyAction.BACK_UP_DAILY.of("", repository))),
+                next.withOptions(options.commandOptions()).text()),
         added);
   }
 

@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.problem.Remedy;
 import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConfigurationOptions;
@@ -97,10 +98,13 @@ record PolicyCommands(CliSession session) {
           "specify a setting to change, such as --daily or --keep 48");
     }
     var selected = Objects.requireNonNullElse(volumes, List.<StorageAddress>of());
-    return print(
-        options,
-        new PolicyService(session.context(options, options.yes))
-            .change(id, selected, settings, options.reason));
+    var context = session.context(options, options.yes);
+    var edited = new PolicyService(context).change(id, selected, settings, options.reason);
+    if (settings.backupRetention().isEmpty()) {
+      return print(options, edited);
+    }
+    var hint = options.otherRulesRemedy(id, context.configuration().policy(id).backups());
+    return print(options, edited, hint.stream().toList());
   }
 
   @Command(
@@ -216,7 +220,11 @@ record PolicyCommands(CliSession session) {
   }
 
   private int print(ConfigEditOptions options, PolicyService.PolicyEditResult edited) {
-    var message = message(edited, options instanceof PolicyOptions);
+    return print(options, edited, List.of());
+  }
+
+  private int print(ConfigEditOptions options, PolicyService.PolicyEditResult edited, List<Remedy> hints) {
+    var message = Remedy.appendTo(message(edited, options instanceof PolicyOptions), hints);
     return session.finish(
         options, edited.action(), message, new PolicyEditResult(edited.policy(), edited.version()));
   }

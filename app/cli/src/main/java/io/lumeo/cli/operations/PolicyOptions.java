@@ -1,5 +1,10 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.configuration.settings.BackupSettings;
+import java.util.TreeSet;
+import java.util.LinkedHashSet;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.Remedy;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.settings.RetentionConfigSection;
@@ -172,6 +177,37 @@ final class PolicyOptions extends ConfigEditOptions {
         backupRetention(),
         together,
         PolicyChange.snapshotKeys(perOrigin, store, onOriginGrowth));
+  }
+
+  /// Returns the command that turns off the rules that these options leave in effect, if there are
+  /// any. A user who has turned one off knows how.
+  ///
+  /// @param all the backups of the policy
+  Optional<Remedy> otherRulesRemedy(String policy, List<BackupSettings> all) {
+    var given = backupRetention();
+    var others = new LinkedHashSet<String>();
+    for (var one : all) {
+      if (backups.isEmpty() || backups.contains(one.name())) {
+        if (one.retention().last() > 0) {
+          others.add("last");
+        }
+        new TreeSet<>(one.retention().buckets().keySet()).forEach(period -> others.add(period.configKey()));
+      }
+    }
+    others.removeAll(given.keySet());
+    others.remove("quarterly"); // it has no option
+    if (others.isEmpty() || given.containsValue(0)) {
+      return Optional.empty();
+    }
+    var options = new ArrayList<String>();
+    backups.forEach(name -> options.addAll(List.of("--backup", name)));
+    others.forEach(rule -> options.addAll(List.of("--keep-" + rule, "0")));
+    options.addAll(commandOptions());
+    return Optional.of(
+        RemedyAction.EDIT_POLICY
+            .of(policy)
+            .withOptions(options)
+            .withInstruction("turn off the other rules with '{command}'"));
   }
 
   private Map<String, Object> backupRetention() {

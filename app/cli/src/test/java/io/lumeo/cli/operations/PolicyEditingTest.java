@@ -213,7 +213,9 @@ class PolicyEditingTest {
     init("nas " + directory.resolve("nas"));
     lumeo.fails(2, "the policy makes none", "policy add photos --daily --keep-daily 14");
     lumeo.ok("policy add photos --daily --backup usb --backup nas");
-    lumeo.ok("policy set photos --keep-daily 14");
+    assertThat(lumeo.ok("policy set photos --keep-daily 14"))
+        .contains("with 'lumeo policy set photos --keep-weekly 0 --keep-monthly 0");
+    lumeo.fails(4, "'lumeo policy set photos --stop-backup usb", "backup repository remove usb");
 
     assertThat(lumeo.ok("policy set photos --backup nas --keep-weekly 0 --keep-yearly 3"))
         .contains(

@@ -1,5 +1,7 @@
 package io.lumeo.lvm.inventory;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -225,9 +227,13 @@ public final class LvmStateReader {
     return new LvmReport(report.groups(), report.freeDevices(), messages);
   }
 
+  /// This host's LVM is the default system, so its user may only have forgotten to select a pool.
   private StorageException rootRequired() {
-    return new StorageException.Denied(
-        "LVM on %s requires root privileges; run as root or use --sudo".formatted(host.host()));
+    var message = "LVM on %s requires root privileges; run as root or use --sudo".formatted(host.host());
+    return host.host().equals(LocalCommandRunner.HOST)
+        ? new StorageException.Denied(
+            message, Remedy.manual("for a Lumeo pool, specify its directory with --dir or LUMEO_DIR"))
+        : new StorageException.Denied(message);
   }
 
   /// The report is still useful without kernel status.

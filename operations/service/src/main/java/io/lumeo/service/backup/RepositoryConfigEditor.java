@@ -1,5 +1,7 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.Remedy;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
@@ -88,8 +90,14 @@ record RepositoryConfigEditor(ServiceContext context) {
                   .orElseThrow());
       if (!view.policies().isEmpty()) {
         throw new StorageException.Refused(
-            "repository '%s' is used by the policies %s; remove them first, or change them with --stop-backup"
-                .formatted(name, String.join(", ", view.policies())));
+            "repository '%s' is used by the policies %s"
+                .formatted(name, String.join(", ", view.policies())),
+            view.policies().stream()
+                .map(policy ->
+                    RemedyAction.EDIT_POLICY
+                        .of(policy, name)
+                        .withInstruction("stop its backups with '{command}'"))
+                .toArray(Remedy[]::new));
       }
       store.checkWritable(sources);
       if (!context.dryRun()) {

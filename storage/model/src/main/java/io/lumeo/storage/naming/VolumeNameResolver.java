@@ -1,5 +1,7 @@
 package io.lumeo.storage.naming;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Message;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
@@ -216,10 +218,26 @@ public final class VolumeNameResolver {
   ///
   /// @throws StorageException.NotFound if it is deleted or in the trash
   public Volume origin(Volume snapshot) throws StorageException {
-    return liveOrigin(snapshot)
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "the origin volume of %s has been deleted".formatted(address(snapshot).quoted())));
+    var name = address(snapshot).quoted();
+    var origin =
+        anyOrigin(snapshot)
+            .orElseThrow(() ->
+                new StorageException.NotFound(
+                    Message.of("the origin volume of %s has been deleted", name)));
+    var former = VolumeTags.trashedNameIn(origin.tags());
+    if (former.isEmpty()) {
+      return origin;
+    }
+    boolean isUnique = matches(former.get(), VolumeNameResolver::isTrashed).size() == 1;
+    throw new StorageException.NotFound(
+        Message.of("the origin volume of %s is in the trash", name),
+        restoreRemedy(isUnique ? former.get() : origin.uuid()));
+  }
+
+  private Remedy restoreRemedy(String name) {
+    return RemedyAction.RESTORE_FROM_TRASH
+        .of(new StorageAddress(system, name))
+        .withInstruction("restore it first with '{command}'");
   }
 
   public static boolean isTrashed(Volume volume) {
@@ -274,10 +292,6 @@ public final class VolumeNameResolver {
     return Optional.ofNullable(byUuid().get(uuid)).map(Volume::ref);
   }
 
-  private Optional<Volume> liveOrigin(Volume snapshot) {
-    return anyOrigin(snapshot).filter(origin -> !isTrashed(origin));
-  }
-
   /// The origin of a snapshot or clone, even if it is in the trash.
   public Optional<Volume> anyOrigin(Volume volume) {
     var uuid = volume.origin();
@@ -305,9 +319,7 @@ public final class VolumeNameResolver {
     if (isInTrash(name) && matches(name, volume -> !isTrashed(volume)).isEmpty()) {
       throw new StorageException.NotFound(
           "%s on %s is in the trash".formatted(HumanFormat.sanitize(name), systemName()),
-          RemedyAction.RESTORE_FROM_TRASH
-              .of(new StorageAddress(system, name))
-              .withInstruction("restore it first with '{command}'"));
+restoreRemedy(name));
     }
     var other = describeMismatch(name, noun);
     if (other.isPresent()) {
