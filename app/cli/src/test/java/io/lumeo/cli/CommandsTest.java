@@ -189,6 +189,8 @@ class CommandsTest {
     assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 1L << 20);
 
     assertThat(ok("volume", "list").out()).containsPattern("2 MiB +1 MiB +1 MiB ");
+    assertThat(would("volume", "delete", "v", "--now", "-n").out())
+        .endsWith("deleting this volume would free 1 MiB\n");
     assertThat(would("snapshot", "delete", "a", "b", "-n").out())
         .endsWith("purging the 2 snapshots from the trash would free 1 MiB\n");
     fails(
@@ -477,7 +479,7 @@ class CommandsTest {
     assertThat(would("volume", "create", "w", "2G", "--dry-run").out())
         .isEqualTo("would create volume 'w' of 2 GiB\n");
     assertThat(would("volume", "delete", "v", "-n").out())
-        .isEqualTo("would move 'v' to the trash\n");
+        .isEqualTo("would move 'v' to the trash\npurging this volume from the trash would free 0 B\n");
     assertThat(would("volume", "resize", "v", "1M", "-n").out())
         .isEqualTo("would shrink 'v' to 1 MiB\n");
     assertThat(would("volume", "trim", "v", "-n").out()).startsWith("would deallocate");

@@ -176,7 +176,7 @@ public final class ChangeRunner {
       var clauses = new ArrayList<>(List.of(loss));
       clauses.addAll(plan.warnings());
       if (results.isEmpty() && requester.prompts()) {
-        FreedSpaceEstimator.describe(
+        FreedSpaceEstimator.describeSnapshots(
                 context,
                 target.host().system(),
                 Objects.requireNonNull(firstInventory),

@@ -64,8 +64,7 @@ public record TrashService(ServiceContext context) {
         names -> each(resolveAll(names, refs, prompts), Change.Delete::new, " deleted"));
   }
 
-  /// Describes the space that the deletions of a dry run would free together; empty unless all are
-  /// of snapshots.
+  /// Describes the space that the deletions of a dry run would free together.
   public Optional<String> describeFreedSpace(String system, ChangeSetResult dryRun)
       throws IOException {
     var changes = dryRun.results().stream().map(result -> result.plan().change()).toList();
