@@ -29,10 +29,7 @@ record ChangeAuditFields(Change change, Optional<Inventory> seen) {
     var targets =
         Stream.concat(line.targets().stream(), outcome.volumes().stream()).distinct().toList();
     var wider = line.withTargets(targets, line.decision());
-    if (seen.isEmpty()) {
-      return wider;
-    }
-    var before = text(target(targets.getFirst(), seen.get()));
+    var before = text(seen.map(it -> target(targets.getFirst(), it)).orElse(Map.of()));
     before.putAll(line.before());
     var after = text(JsonRecordMapper.fields((Record) change));
     after.remove(JsonRecordMapper.TYPE);
