@@ -2,19 +2,19 @@
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
 
-/** Formats a size such as 1.5 GiB, with at most three digits and no trailing zeros. */
+/** Formats a size such as 1.5 GiB, rounded down by the rule of the server's `HumanFormat.bytes`. */
 export function bytes(size: number | null | undefined): string {
   if (size === null || size === undefined) {
     return '–';
   }
-  let value = Math.abs(size);
+  let value = Math.round(Math.abs(size));
   let unit = 0;
-  while (value >= 1023.5 && unit < UNITS.length - 1) {
+  while (value >= 1024 && unit < UNITS.length - 1) {
     value /= 1024;
     unit++;
   }
-  const digits = unit === 0 || value >= 99.5 ? 0 : value >= 9.95 ? 1 : 2;
-  return `${size < 0 ? '−' : ''}${Number(value.toFixed(digits))} ${UNITS[unit]}`;
+  const scale = value < 10 ? 100 : 10;
+  return `${size < 0 ? '−' : ''}${Math.floor(value * scale) / scale} ${UNITS[unit]}`;
 }
 
 const SIZE = /^\s*(\d+(?:[.,]\d+)?)\s*(?:([kmgtpe])i?)?b?\s*$/i;

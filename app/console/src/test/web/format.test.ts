@@ -1,14 +1,10 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ago, bytes, commandLine, parseBytes, percent } from '../../main/web/format.ts';
 
-test('a size has three figures at most, and none that say nothing', () => {
-  expect(bytes(0)).toBe('0 B');
-  expect(bytes(1023)).toBe('1023 B');
-  expect(bytes(1024)).toBe('1 KiB');
-  expect(bytes(1536)).toBe('1.5 KiB');
-  expect(bytes(10 * 2 ** 30)).toBe('10 GiB');
-  expect(bytes(1.234 * 2 ** 40)).toBe('1.23 TiB');
-  expect(bytes(2 ** 40 - 1)).toBe('1 TiB');
+test('a size is rounded as by the commands', () => {
+  const cases = readFileSync('../../base/common/src/test/resources/io/lumeo/common/text/sizes.csv', 'utf8').trim().split('\n').slice(1);
+  expect(cases.map((line) => `${line.split(',')[0]},${bytes(Number.parseInt(line))}`)).toEqual(cases);
   expect(bytes(-2048)).toBe('−2 KiB');
   expect(bytes(null)).toBe('–');
 });

@@ -20,7 +20,7 @@ public record ByteSize(long bytes) {
   /// decimals.
   @Override
   public String toString() {
-    return HumanFormat.flooredBytes(bytes);
+    return HumanFormat.bytes(bytes);
   }
 
   /// Formats a byte count with a unit.

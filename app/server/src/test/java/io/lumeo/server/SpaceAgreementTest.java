@@ -136,7 +136,7 @@ class SpaceAgreementTest {
     cells.add(String.format(Locale.ROOT, "%.1f", 100 * full));
     assertThat(tableRow.split(" {2,}", -1)).containsSequence(cells.toArray(String[]::new));
     assertThat(reportRow)
-        .contains(String.join(" | ", sizes.stream().map(HumanFormat::approximateBytes).toList()))
+        .contains(String.join(" | ", sizes.stream().map(HumanFormat::bytes).toList()))
         .contains(HumanFormat.percent(full));
   }
 

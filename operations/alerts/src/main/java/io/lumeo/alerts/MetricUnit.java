@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.bytes;
 
 import java.util.Locale;
 
@@ -20,7 +20,7 @@ public enum MetricUnit {
       case FLAG -> value == 0 ? "no" : "yes";
       case COUNT -> number(value);
       case RATIO -> number(Math.round(value * 1000) / 10.0) + " %";
-      case BYTES -> approximateBytes(value);
+      case BYTES -> bytes(value);
       case SECONDS -> duration(value);
     };
   }

@@ -132,19 +132,19 @@ public final class AutoExtendPolicy {
           ("the next auto-extend step grows it to %s, above its maximum of %s, which the"
                   + " storage system does not enforce")
               .formatted(
-                  HumanFormat.approximateBytes(next), HumanFormat.approximateBytes(maximum)));
+                  HumanFormat.bytes(next), HumanFormat.bytes(maximum)));
     }
     var cost = cost(next);
     if (cost > space.freeBytes()) {
       exceededLimits.add(
           "the next auto-extend step needs %s, but the volume group has %s free; add a device"
               .formatted(
-                  HumanFormat.approximateBytes(cost),
-                  HumanFormat.approximateBytes(space.freeBytes())));
+                  HumanFormat.bytes(cost),
+                  HumanFormat.bytes(space.freeBytes())));
     } else if (cost > available(0)) {
       exceededLimits.add(
           "the next auto-extend step needs %s and would use the reserve of %s"
-              .formatted(HumanFormat.approximateBytes(cost), rule.reserve().format()));
+              .formatted(HumanFormat.bytes(cost), rule.reserve().format()));
     }
     return exceededLimits;
   }
@@ -298,7 +298,7 @@ public final class AutoExtendPolicy {
                   fast,
                   rule.step().format(),
                   steps,
-                  HumanFormat.approximateBytes(
+                  HumanFormat.bytes(
                       inputs.fillBytesPerHour() == null ? 0 : inputs.fillBytesPerHour())));
     } else if (steps > 1) {
       stepDetails.append(
@@ -307,7 +307,7 @@ public final class AutoExtendPolicy {
     if (wanted > maxBytes) {
       stepDetails
           .append("; capped at its maximum of ")
-          .append(HumanFormat.approximateBytes(maxBytes));
+          .append(HumanFormat.bytes(maxBytes));
     }
     return stepDetails.toString();
   }
@@ -333,7 +333,7 @@ public final class AutoExtendPolicy {
     return new Blocked(
         0,
         "%s, and is at its maximum of %s"
-            .formatted(trigger, HumanFormat.approximateBytes(maxBytes)),
+            .formatted(trigger, HumanFormat.bytes(maxBytes)),
         List.copyOf(help));
   }
 
@@ -349,9 +349,9 @@ public final class AutoExtendPolicy {
     var shortage =
         "the volume group has %s free beyond its reserve of %s, but needs %s"
             .formatted(
-                HumanFormat.approximateBytes(available),
+                HumanFormat.bytes(available),
                 rule.reserve().format(),
-                HumanFormat.approximateBytes(cost));
+                HumanFormat.bytes(cost));
     var devices = devicesFor(cost);
     if (!devices.isEmpty()) {
       return new AddDevices(devices, "%s; %s".formatted(reason, shortage));
@@ -363,14 +363,14 @@ public final class AutoExtendPolicy {
           less,
           cost(less),
           "%s; cannot reach %s because %s"
-              .formatted(reason, HumanFormat.approximateBytes(to), shortage));
+              .formatted(reason, HumanFormat.bytes(to), shortage));
     }
     return new Blocked(
         cost - available,
         "%s; %s".formatted(reason, shortage),
         List.of(
             "add a device of at least %s to the volume group"
-                .formatted(HumanFormat.approximateBytes(cost - available)),
+                .formatted(HumanFormat.bytes(cost - available)),
             "list spare devices in the growth rule",
             "delete unneeded volumes in the volume group"));
   }

@@ -39,7 +39,7 @@ public sealed interface SizeOrPercent {
   /// Formats the value for display: `20 %`, `10 GiB`.
   default String format() {
     return switch (this) {
-      case Bytes(var bytes) -> HumanFormat.approximateBytes(bytes);
+      case Bytes(var bytes) -> HumanFormat.bytes(bytes);
       case Percent(var percent) -> percent + " %";
     };
   }

@@ -51,9 +51,9 @@ public final class SnapshotAdmissionChecker {
           "%s has %s of metadata free, but %s requires %s to create a snapshot"
               .formatted(
                   HumanFormat.pool(pool.name()),
-                  HumanFormat.approximateBytes(metadata.freeBytes()),
+                  HumanFormat.bytes(metadata.freeBytes()),
                   limits.enforcer(),
-                  HumanFormat.approximateBytes(needed)),
+                  HumanFormat.bytes(needed)),
           List.of("extend the pool's metadata", "delete snapshots"));
     }
     return new Admitted();
@@ -115,7 +115,7 @@ public final class SnapshotAdmissionChecker {
     }
     var reason =
         "%s is free, but the policy requires %s"
-            .formatted(HumanFormat.approximateBytes(usage.freeBytes()), rule.free().format());
+            .formatted(HumanFormat.bytes(usage.freeBytes()), rule.free().format());
     if (rule.action() == MinFreeSpaceRule.Action.REFUSE) {
       return new Refused(reason, List.of("extend the pool", "delete snapshots"));
     }
@@ -179,11 +179,11 @@ public final class SnapshotAdmissionChecker {
       return new Refused(
           "a store of %s would leave %s free in the volume group, less than the reserve of %s"
               .formatted(
-                  HumanFormat.approximateBytes(storeBytes),
-                  HumanFormat.approximateBytes(Math.max(0, left)),
+                  HumanFormat.bytes(storeBytes),
+                  HumanFormat.bytes(Math.max(0, left)),
                   reserve.format()),
           List.of(
-              "add a device of %s or more".formatted(HumanFormat.approximateBytes(kept - left)),
+              "add a device of %s or more".formatted(HumanFormat.bytes(kept - left)),
               "lower snapshot.store or retention.minKeep"));
     }
     return new Admitted();

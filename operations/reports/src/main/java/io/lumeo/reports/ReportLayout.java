@@ -169,12 +169,12 @@ final class ReportLayout {
     var unknown = " (%d of its parts too new to forecast)".formatted(plan.unknown());
     row.add(
         plain(
-            HumanFormat.approximateBytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
+            HumanFormat.bytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
     for (var need : plan.needs()) {
-      var missing = ": buy " + HumanFormat.approximateBytes(need.missingBytes());
+      var missing = ": buy " + HumanFormat.bytes(need.missingBytes());
       row.add(
           plain(
-              HumanFormat.approximateBytes(need.bytes())
+              HumanFormat.bytes(need.bytes())
                   + (need.missingBytes() == 0 ? "" : missing)));
     }
     return row;
@@ -379,11 +379,11 @@ final class ReportLayout {
     }
     var bytes = growth.bytesPerDay();
     return plain(
-        (bytes < 0 ? "−" : "+") + HumanFormat.approximateBytes(Math.abs(bytes)) + " a day");
+        (bytes < 0 ? "−" : "+") + HumanFormat.bytes(Math.abs(bytes)) + " a day");
   }
 
   private static Text size(@Nullable Long bytes) {
-    return plain(bytes == null ? NONE : HumanFormat.approximateBytes(bytes));
+    return plain(bytes == null ? NONE : HumanFormat.bytes(bytes));
   }
 
   private static Text fullness(double ratio, UsageThresholds thresholds) {
@@ -399,8 +399,8 @@ final class ReportLayout {
   private static String use(SpaceUsage usage) {
     return "%s of %s (%s)"
         .formatted(
-            HumanFormat.approximateBytes(usage.usedBytes()),
-            HumanFormat.approximateBytes(usage.sizeBytes()),
+            HumanFormat.bytes(usage.usedBytes()),
+            HumanFormat.bytes(usage.sizeBytes()),
             HumanFormat.percent(usage.ratio()));
   }
 

@@ -27,7 +27,7 @@ public record SizeChange(int sign, long bytes) {
         "invalid size change %s%s for the current size of %s: the result is out of range"
             .formatted(
                 sign < 0 ? "-" : "+",
-                HumanFormat.flooredBytes(bytes),
-                HumanFormat.flooredBytes(currentBytes)));
+                HumanFormat.bytes(bytes),
+                HumanFormat.bytes(currentBytes)));
   }
 }

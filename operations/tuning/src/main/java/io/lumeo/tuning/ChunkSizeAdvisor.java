@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.bytes;
 
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.tuning.CandidateComparison.Candidate;
@@ -92,8 +92,8 @@ final class ChunkSizeAdvisor {
         String.format(
             Locale.ROOT,
             "each TiB needs %s of metadata, which limits a pool to %s",
-            approximateBytes((double) (1L << 40) / chunkBytes * METADATA_BYTES_PER_CHUNK),
-            approximateBytes(MAX_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * chunkBytes)));
+            bytes((double) (1L << 40) / chunkBytes * METADATA_BYTES_PER_CHUNK),
+            bytes(MAX_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * chunkBytes)));
   }
 
   private static double spaceRatio(String chunk, List<TuningResult> results) {
@@ -107,7 +107,7 @@ final class ChunkSizeAdvisor {
 
   private static String rate(UseCase use, double iops) {
     return use == UseCase.SEQUENTIAL
-        ? approximateBytes(iops * use.workload.blockBytes()) + "/s"
+        ? bytes(iops * use.workload.blockBytes()) + "/s"
         : TuningResultFormatter.number(iops) + "/s";
   }
 }

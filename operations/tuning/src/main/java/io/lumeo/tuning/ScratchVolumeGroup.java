@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.bytes;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.OutOfSpace;
@@ -97,7 +97,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
         consent,
         ("create scratch volumes of up to %s in volume group %s on %s and write to them at"
                 + " full speed")
-            .formatted(approximateBytes(neededBytes), name, host.host()));
+            .formatted(bytes(neededBytes), name, host.host()));
     return new ScratchVolumeGroup(host, name, DevicePathValidator.of(host, name), Optional.empty());
   }
 
@@ -108,7 +108,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
       throw new OutOfSpace(
           ("the benchmark needs %s, but volume group %s has %s free and %d %% of its size"
                   + " must stay free; reduce the benchmark size, or specify devices")
-              .formatted(approximateBytes(needed), name, approximateBytes(free), RESERVE_PERCENT),
+              .formatted(bytes(needed), name, bytes(free), RESERVE_PERCENT),
           needed - usable);
     }
   }
@@ -153,7 +153,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
       throw new OutOfSpace(
           ("the benchmark needs %s, but the devices have %s; reduce the benchmark size, or"
                   + " add devices")
-              .formatted(approximateBytes(neededBytes), approximateBytes(usable)),
+              .formatted(bytes(neededBytes), bytes(usable)),
           neededBytes - usable);
     }
   }

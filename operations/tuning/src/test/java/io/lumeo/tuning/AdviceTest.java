@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.forecasts.TuningResult;
@@ -192,8 +192,8 @@ class AdviceTest {
 
   @Test
   void formatsNumbers() {
-    assertThat(approximateBytes(1536)).isEqualTo("1.5 KiB");
-    assertThat(approximateBytes(64L << 10)).isEqualTo("64 KiB");
+    assertThat(bytes(1536)).isEqualTo("1.5 KiB");
+    assertThat(bytes(64L << 10)).isEqualTo("64 KiB");
     assertThat(TuningResultFormatter.chunk(64 << 10)).isEqualTo("64k");
     assertThat(TuningResultFormatter.chunk(1 << 20)).isEqualTo("1m");
     assertThat(TuningResultFormatter.parseChunk("1m")).isEqualTo(1 << 20);

@@ -43,7 +43,7 @@ public record BackingFile(
   /// Says how much space the disk has left.
   public String describeDisk() {
     return "the disk that holds %s has only %s free"
-        .formatted(path, HumanFormat.approximateBytes(diskFreeBytes));
+        .formatted(path, HumanFormat.bytes(diskFreeBytes));
   }
 
   /// Whether it is known that overwrites need free space, even if the file is preallocated.

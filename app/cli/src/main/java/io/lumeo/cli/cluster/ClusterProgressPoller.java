@@ -57,7 +57,7 @@ record ClusterProgressPoller(WaitOptions options, ResultPrinter printer) {
       long left = copies.stream().mapToLong(ClusterStatus.CopyProgress::remainingBytes).sum();
       text.append(
           "; replica copies in progress: %d, %s to go"
-              .formatted(copies.size(), HumanFormat.approximateBytes(left)));
+              .formatted(copies.size(), HumanFormat.bytes(left)));
     }
     cluster
         .healing()

@@ -162,6 +162,6 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
         ? Optional.empty()
         : Optional.of(
             "%d of %d datanodes are scrubbing; %s checked"
-                .formatted(running, scrubs.size(), HumanFormat.approximateBytes(checked)));
+                .formatted(running, scrubs.size(), HumanFormat.bytes(checked)));
   }
 }

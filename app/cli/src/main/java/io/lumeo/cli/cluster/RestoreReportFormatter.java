@@ -25,7 +25,7 @@ final class RestoreReportFormatter {
       List.of(
           Column.text("ORPHAN", MasterRestoreReport.OrphanGroup::id),
           Column.number("SIZE", found -> HumanFormat.bytes(found.sizeBytes())),
-          Column.number("DATA", found -> HumanFormat.approximateBytes(found.mappedBytes())),
+          Column.number("DATA", found -> HumanFormat.bytes(found.mappedBytes())),
           Column.text("DESCRIPTION", ClusterRecoveryService::describeOrphan));
 
   private RestoreReportFormatter() {}

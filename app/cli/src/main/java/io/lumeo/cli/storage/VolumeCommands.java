@@ -245,7 +245,7 @@ final class VolumeCommands {
       var sizes =
           "%s, with %s of data"
               .formatted(
-                  HumanFormat.flooredBytes(image.sizeBytes()),
+                  HumanFormat.bytes(image.sizeBytes()),
                   HumanFormat.bytes(image.dataBytes()));
       printer.document(image, () -> printer.line("wrote %s: %s".formatted(file, sizes)));
     } else if (format != null) {

@@ -261,7 +261,7 @@ record CsiControllerService(CsiDriver driver) {
       throw error(
           Code.RESOURCE_EXHAUSTED,
           "pool '%s' can provision only %s more; %s, or raise the parameter 'overcommit'"
-              .formatted(pool.name(), HumanFormat.flooredBytes(available), remedy));
+              .formatted(pool.name(), HumanFormat.bytes(available), remedy));
     }
   }
 

@@ -149,7 +149,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     if (source != null && sizeBytes < usableBytes(source)) {
       throw new StorageException.InvalidArgument(
           "%s has %s; omit 'size', or request at least that"
-              .formatted(from, HumanFormat.flooredBytes(usableBytes(source))));
+              .formatted(from, HumanFormat.bytes(usableBytes(source))));
     }
     if (source == null) {
       sizeBytes = Math.max(sizeBytes, FileSystemType.namedOrDefault(type).minimumBytes());

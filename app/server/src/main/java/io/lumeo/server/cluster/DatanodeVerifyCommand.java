@@ -92,7 +92,7 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
     if (System.nanoTime() - lastReportNanos > REPORT_INTERVAL.toNanos()) {
       lastReportNanos = System.nanoTime();
       console.print(
-          "%s: %s checked so far\n".formatted(node, HumanFormat.approximateBytes(checkedBytes)));
+          "%s: %s checked so far\n".formatted(node, HumanFormat.bytes(checkedBytes)));
     }
   }
 

@@ -17,39 +17,24 @@ public final class HumanFormat {
 
   private HumanFormat() {}
 
-  /// A size with up to two decimals, for plans and errors: `15.81 GiB`.
+  /// A size in the largest binary unit in which it is at least 1, with two decimals below 10 and
+  /// otherwise one: `9.99 GiB`, `15.8 GiB`. It is rounded down, because free space must not look
+  /// larger than it is. The console's `format.ts` has the same rule.
   public static String bytes(long bytes) {
-    return bytes(BigDecimal.valueOf(bytes), _ -> 2, RoundingMode.HALF_UP);
-  }
-
-  /// A size with up to one decimal, for measurements and estimates: `15.8 GiB`.
-  public static String approximateBytes(long bytes) {
-    return approximateBytes((double) bytes);
-  }
-
-  /// A rate or an average size with up to one decimal.
-  public static String approximateBytes(double bytes) {
-    return Double.isFinite(bytes)
-        ? bytes(BigDecimal.valueOf(bytes), _ -> 1, RoundingMode.HALF_UP)
-        : bytes + " B";
-  }
-
-  /// A size rounded down, for tables, where free space must not look larger than it is: `9.99 GiB`.
-  public static String flooredBytes(long bytes) {
-    return bytes(BigDecimal.valueOf(bytes), value -> value < 10 ? 2 : 1, RoundingMode.DOWN);
-  }
-
-  /// Uses the largest binary unit in which the value is at least 1.
-  private static String bytes(
-      BigDecimal bytes, DoubleToIntFunction decimals, RoundingMode rounding) {
-    var value = bytes;
+    var value = BigDecimal.valueOf(bytes);
     int unit = 0;
-    while (value.abs().compareTo(KIB) >= 0 && unit < UNITS.length - 1) {
+    while (value.abs().compareTo(KIB) >= 0) {
       value = value.divide(KIB);
       unit++;
     }
-    var rounded = value.setScale(decimals.applyAsInt(value.abs().doubleValue()), rounding);
+    int decimals = value.abs().compareTo(BigDecimal.TEN) < 0 ? 2 : 1;
+    var rounded = value.setScale(decimals, RoundingMode.DOWN);
     return rounded.stripTrailingZeros().toPlainString() + " " + UNITS[unit];
+  }
+
+  /// A rate or an average size, as [#bytes(long)] of the nearest number of bytes.
+  public static String bytes(double bytes) {
+    return Double.isFinite(bytes) ? bytes(Math.round(bytes)) : bytes + " B";
   }
 
   /// A number with a regular noun: `1 host`, `2 policies`.

@@ -1,5 +1,7 @@
 package io.lumeo.common.text;
 
+import org.junit.jupiter.params.provider.CsvFileSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -7,13 +9,11 @@ import org.junit.jupiter.api.Test;
 
 class HumanFormatTest {
 
-  @Test
-  void sizesAreInBinaryUnits() {
-    assertThat(HumanFormat.approximateBytes(0)).isEqualTo("0 B");
-    assertThat(HumanFormat.approximateBytes(1023)).isEqualTo("1023 B");
-    assertThat(HumanFormat.approximateBytes(1536)).isEqualTo("1.5 KiB");
-    assertThat(HumanFormat.approximateBytes(5L << 40)).isEqualTo("5 TiB");
-    assertThat(HumanFormat.approximateBytes(Long.MAX_VALUE)).isEqualTo("8 EiB");
+  @ParameterizedTest
+  @CsvFileSource(resources = "sizes.csv")
+  void sizesAreRoundedAsInTheConsole(long bytes, String text) {
+    assertThat(HumanFormat.bytes(bytes)).isEqualTo(text);
+    assertThat(HumanFormat.bytes((double) bytes)).isEqualTo(text);
   }
 
   @Test

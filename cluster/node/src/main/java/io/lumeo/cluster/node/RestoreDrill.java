@@ -88,7 +88,7 @@ public final class RestoreDrill {
         "verified the checksums and restored %s (%s)"
             .formatted(
                 HumanFormat.count(restored.restored(), "extent"),
-                HumanFormat.approximateBytes(backup.sizeBytes())));
+                HumanFormat.bytes(backup.sizeBytes())));
     try (var admin = ClusterAdminClient.open(layout.directory().credentials());
         var _ = start(DATANODE)) {
       var checks = new RestoreDrillVerifier(backup, saved.state(), admin, progress);

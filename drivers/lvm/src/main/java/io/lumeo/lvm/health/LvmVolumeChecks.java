@@ -1,6 +1,6 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.bytes;
 import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
@@ -153,9 +153,9 @@ record LvmVolumeChecks(LvmHealthCheckContext host, ProblemCollector problems) {
         "volume %s has a size of %s, but its %s file system is only %s"
             .formatted(
                 name(volume),
-                approximateBytes(volume.sizeBytes()),
+                bytes(volume.sizeBytes()),
                 fileSystem.type(),
-                approximateBytes(fileSystemBytes)),
+                bytes(fileSystemBytes)),
         advice);
   }
 

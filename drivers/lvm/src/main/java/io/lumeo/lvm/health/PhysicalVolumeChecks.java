@@ -1,6 +1,6 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.bytes;
 import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
@@ -56,7 +56,7 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
           ProblemCode.DEVICE_NOT_ALLOCATABLE,
           path,
           "%s of volume group %s is free on %s, but the device is not allocatable"
-              .formatted(approximateBytes(device.freeBytes()), device.group(), path),
+              .formatted(bytes(device.freeBytes()), device.group(), path),
           List.of(
               manual(
                   "Unless the device is being retired, make it allocatable; see"
@@ -68,8 +68,8 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
     return "device %s has a size of %s, but LVM uses only %s"
         .formatted(
             device.path(),
-            approximateBytes(device.deviceBytes()),
-            approximateBytes(device.sizeBytes()));
+            bytes(device.deviceBytes()),
+            bytes(device.sizeBytes()));
   }
 
   /// Long because it has one case per fault.
@@ -224,8 +224,8 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
             .map(device ->
                 " to %s, but LVM expects %s"
                     .formatted(
-                        approximateBytes(device.deviceBytes()),
-                        approximateBytes(device.sizeBytes())))
+                        bytes(device.deviceBytes()),
+                        bytes(device.sizeBytes())))
             .orElse("");
   }
 

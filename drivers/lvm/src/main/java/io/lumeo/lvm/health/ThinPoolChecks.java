@@ -1,6 +1,6 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.bytes;
 import static io.lumeo.common.text.HumanFormat.percent;
 import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
@@ -105,8 +105,8 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
         "pool %s has a size of %s, but its volumes total %s and LVM does not auto-extend the pool"
             .formatted(
                 name(pool),
-                approximateBytes(pool.data().sizeBytes()),
-                approximateBytes(provisioned)),
+                bytes(pool.data().sizeBytes()),
+                bytes(provisioned)),
         host.advisor()
             .propose(
                 Change.SetProperties.of(
@@ -135,7 +135,7 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
           pool,
           true,
           "the volumes of pool %s total %s, but its volume group lets it grow to only %s"
-              .formatted(name(pool), approximateBytes(provisioned), approximateBytes(reachable)),
+              .formatted(name(pool), bytes(provisioned), bytes(reachable)),
           host.advisor().addDevice(group(pool)));
     }
   }
@@ -206,12 +206,12 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
             : ("the metadata spare of volume group %s (a volume reserved for pool"
                     + " repairs) is %s, but pool %s needs %s")
                 .formatted(
-                    group, approximateBytes(spare), name, approximateBytes(metadata.sizeBytes())),
+                    group, bytes(spare), name, bytes(metadata.sizeBytes())),
         List.of(
             manual(
                 ("Keep %s free in the volume group. LVM creates a spare metadata volume"
                         + " when a pool is next created or repaired.")
-                    .formatted(approximateBytes(metadata.sizeBytes() - spare)))));
+                    .formatted(bytes(metadata.sizeBytes() - spare)))));
   }
 
   private String name(Pool pool) {

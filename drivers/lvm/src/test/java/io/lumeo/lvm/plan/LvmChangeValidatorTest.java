@@ -590,7 +590,7 @@ class LvmChangeValidatorTest {
     guard(
         "metadataAreNotMadeLargerThanTheyCanBe",
         Refused.class,
-        "15.81 GiB",
+        "15.8 GiB",
         h -> new Change.ExtendPoolMetadata(h.pool("p", 100).uuid, 17L << 30));
     guard(
         "aPoolIsNotExtendedIntoTheReserve",
@@ -610,7 +610,7 @@ class LvmChangeValidatorTest {
     guard(
         "metadataAreNot1MiB",
         Refused.class,
-        "2 MiB and 15.81 GiB",
+        "2 MiB and 15.8 GiB",
         h -> pool("p", 100 * MIB, MIB, null, List.of()));
     guard(
         "discardsAreNotTurnedOffInAnActivePool",

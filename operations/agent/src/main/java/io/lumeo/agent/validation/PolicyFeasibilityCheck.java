@@ -234,9 +234,9 @@ final class PolicyFeasibilityCheck {
           needed - available,
           "the stores of the classic snapshots to be kept need %s more in volume group %s, which has %s free beyond its reserve of %s; keep fewer (--keep), %sor add a device"
               .formatted(
-                  HumanFormat.approximateBytes(needed),
+                  HumanFormat.bytes(needed),
                   group.name(),
-                  HumanFormat.approximateBytes(available),
+                  HumanFormat.bytes(available),
                   reserve.format(),
                   smaller));
     }

@@ -251,7 +251,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
         .map(found ->
             "%s of %s will be deleted"
                 .formatted(
-                    HumanFormat.approximateBytes(found.mappedBytes()), describeOrphan(found)))
+                    HumanFormat.bytes(found.mappedBytes()), describeOrphan(found)))
         .findAny()
         .orElseThrow(() ->
             new StorageException.NotFound(

@@ -13,7 +13,7 @@ public final class FileInfoFormatter {
 
   public static String of(FileVersion file) {
     return "%s (id %d, %s)"
-        .formatted(file.path(), file.id(), HumanFormat.flooredBytes(file.sizeBytes()));
+        .formatted(file.path(), file.id(), HumanFormat.bytes(file.sizeBytes()));
   }
 
   public static String of(DirectoryStorageRule rule) {
@@ -36,7 +36,7 @@ public final class FileInfoFormatter {
         + (erasureCoding.after().isZero() ? "" : " after " + time(erasureCoding.after()))
         + (erasureCoding.minFileBytes() == 0
             ? ""
-            : " for files of at least " + HumanFormat.flooredBytes(erasureCoding.minFileBytes()));
+            : " for files of at least " + HumanFormat.bytes(erasureCoding.minFileBytes()));
   }
 
   public static String time(Duration keep) {

@@ -134,7 +134,7 @@ public record MaintenanceService(LocalServiceContext context) {
               OperationResult.done(
                   host.name(),
                   settings.name(),
-                  HumanFormat.flooredBytes(gain.reclaimedBytes().getAsLong()) + " reclaimed"));
+                  HumanFormat.bytes(gain.reclaimedBytes().getAsLong()) + " reclaimed"));
         }
       }
     }

@@ -26,7 +26,7 @@ final class PolicyFormatter {
 
   private static String amount(SizeOrPercent amount) {
     return switch (amount) {
-      case SizeOrPercent.Bytes(var bytes) -> HumanFormat.flooredBytes(bytes);
+      case SizeOrPercent.Bytes(var bytes) -> HumanFormat.bytes(bytes);
       case SizeOrPercent.Percent(var percent) -> percent + " %";
     };
   }

@@ -89,8 +89,8 @@ public final class NewPoolValidator {
           ("the data size %s is smaller than one block of %s; increase the size or reduce"
                   + " the block size")
               .formatted(
-                  HumanFormat.flooredBytes(dataBytes()),
-                  HumanFormat.flooredBytes(format.dataBlockBytes())));
+                  HumanFormat.bytes(dataBytes()),
+                  HumanFormat.bytes(format.dataBlockBytes())));
     }
   }
 
@@ -125,7 +125,7 @@ public final class NewPoolValidator {
           ("not enough space for %s of metadata at %s: %s free; choose another location or"
                   + " a smaller --meta-size")
               .formatted(
-                  HumanFormat.flooredBytes(sizeBytes), path, HumanFormat.flooredBytes(free)));
+                  HumanFormat.bytes(sizeBytes), path, HumanFormat.bytes(free)));
     }
   }
 
@@ -149,10 +149,10 @@ public final class NewPoolValidator {
   String describe(String location) throws IOException {
     return "create a pool of %s in blocks of %s in %s: %s of metadata in %s, data in %s"
         .formatted(
-            HumanFormat.flooredBytes(dataBytes()),
-            HumanFormat.flooredBytes(format.dataBlockBytes()),
+            HumanFormat.bytes(dataBytes()),
+            HumanFormat.bytes(format.dataBlockBytes()),
             location,
-            HumanFormat.flooredBytes(metadataBytes()),
+            HumanFormat.bytes(metadataBytes()),
             file(files.metadata()),
             file(files.data()));
   }

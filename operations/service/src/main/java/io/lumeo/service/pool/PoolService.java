@@ -141,11 +141,11 @@ public record PoolService(ServiceContext context) {
     var andMetadata =
         metadataBytes == 0
             ? ""
-            : " and %s of metadata".formatted(HumanFormat.flooredBytes(metadataBytes));
+            : " and %s of metadata".formatted(HumanFormat.bytes(metadataBytes));
     return ChangeSet.of(changes)
         .withSummary(
             "pool extended to %s of data%s"
-                .formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
+                .formatted(HumanFormat.bytes(dataBytes), andMetadata));
   }
 
   private void warnIfReservationIsIneffective(Pool pool, PropertyValues properties) {

@@ -39,7 +39,7 @@ public record PoolSpec(
         || blockBytes % MIN_BLOCK_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           "invalid data block size %s: expected 64 KiB to 1 GiB in steps of 64 KiB"
-              .formatted(HumanFormat.flooredBytes(blockBytes)));
+              .formatted(HumanFormat.bytes(blockBytes)));
     }
     var dataBytes = dataBytes(files);
     return new ThinVolumeManager.FormatOptions(

@@ -115,7 +115,7 @@ public record DiskImageService(LocalServiceContext context) {
         var clone = new Change.CreateClone(copy, name, true, tags);
         var summary =
             "volume '%s' of %s imported from %s"
-                .formatted(name, HumanFormat.flooredBytes(image.sizeBytes()), file);
+                .formatted(name, HumanFormat.bytes(image.sizeBytes()), file);
         return ChangeRunner.run(
             context,
             handle,

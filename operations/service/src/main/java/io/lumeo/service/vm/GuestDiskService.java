@@ -59,7 +59,7 @@ public record GuestDiskService(LocalServiceContext context) {
     }
     // The system may have rounded the size up.
     var volume = context.read(address, (_, names) -> names.volume(address.path()));
-    var bytes = HumanFormat.flooredBytes(volume.sizeBytes());
+    var bytes = HumanFormat.bytes(volume.sizeBytes());
     try {
       resize(context.open(address.system()).host().system(), domain, disk, volume);
     } catch (IOException e) {

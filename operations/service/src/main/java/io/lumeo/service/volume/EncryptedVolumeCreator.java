@@ -114,7 +114,7 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
     return "encrypted volume '%s' of %s created; %s"
         .formatted(
             wanted.name(),
-            HumanFormat.flooredBytes(wanted.sizeBytes()),
+            HumanFormat.bytes(wanted.sizeBytes()),
             wanted.keyFile() == null
                 ? "its first mount sets its key"
                 : "keep a copy of its key, which no backup contains");

@@ -77,7 +77,7 @@ public record VolumeService(ServiceContext context) {
           return ChangeSet.of(change)
               .withSummary(
                   "volume '%s' of %s created"
-                      .formatted(wanted.name(), HumanFormat.flooredBytes(wanted.sizeBytes())));
+                      .formatted(wanted.name(), HumanFormat.bytes(wanted.sizeBytes())));
         });
   }
 
@@ -263,7 +263,7 @@ public record VolumeService(ServiceContext context) {
             : "";
     var summary =
         "volume '%s' resized to %s%s"
-            .formatted(volume.name(), HumanFormat.flooredBytes(bytes), later);
+            .formatted(volume.name(), HumanFormat.bytes(bytes), later);
     if (wanted.direction() == ResizeSpec.Direction.SHRINK
         || (wanted.direction() == ResizeSpec.Direction.EITHER && bytes < volume.sizeBytes())) {
       return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).withSummary(summary);

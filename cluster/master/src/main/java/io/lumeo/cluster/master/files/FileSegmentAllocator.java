@@ -129,7 +129,7 @@ final class FileSegmentAllocator {
             "cannot compact segment %d: the datanodes have no space for its remaining %s; permanently delete more files or a volume, or add a disk"
                 .formatted(
                     candidates.getFirst(),
-                    HumanFormat.flooredBytes(files.bytesToCopy(candidates.getFirst()))));
+                    HumanFormat.bytes(files.bytesToCopy(candidates.getFirst()))));
   }
 
   private boolean isClaimed(long segment) {

@@ -169,9 +169,9 @@ public final class ClusterProblemFactory {
         ProblemCode.UPLOADS_REFUSED,
         Map.of(
             "garbage",
-            HumanFormat.flooredBytes(totals.garbageBytes()),
+            HumanFormat.bytes(totals.garbageBytes()),
             "retained",
-            HumanFormat.flooredBytes(totals.minRetainedBytes())),
+            HumanFormat.bytes(totals.minRetainedBytes())),
         RemedyAction.FREE_FILE_SPACE.of());
   }
 
