@@ -21,9 +21,8 @@ const UUID = /^[\da-zA-Z]{6,8}(-[\da-zA-Z]{4,6}){4,6}-?[\da-zA-Z]*$/;
 /** Extracts the names from a path: `volumes/mail/rollback` gives mail. Unnamed objects and the default system appear only in the details. */
 export function named(object: string): string {
   const segments = object.split('/');
-  const isPath = COLLECTIONS.has(segments[0] ?? '');
-  const names = isPath ? segments.filter((_, place) => place % 2 === 1 && !(place === 1 && object.startsWith('systems/local/'))) : object.split(', ');
-  return names.filter((name) => !UUID.test(name)).join(isPath ? ' / ' : ', ');
+  const names = COLLECTIONS.has(segments[0] ?? '') ? segments.filter((_, place) => place % 2 === 1 && !(place === 1 && object.startsWith('systems/local/'))) : [object];
+  return names.filter((name) => !name.split(/, /).every((part) => UUID.test(part))).join(' / ');
 }
 
 export function titleOf(task: Task, t: Messages): string {

@@ -123,7 +123,8 @@ record CommandSyntax(String template, Selectors selectors, boolean needsRoot) {
       case MAINTAIN_LVM -> Selectors.SYSTEM.of("lvm maintain {task} {name}");
       case LIST_POLICIES -> Selectors.CONFIGURATION.of("policy list");
       case ADD_POLICY -> Selectors.CONFIGURATION.of("policy add VOLUME");
-      case EDIT_POLICY -> Selectors.CONFIGURATION.of("policy set {policy} --stop-backup {repository}");
+      case EDIT_POLICY ->
+          Selectors.CONFIGURATION.of("policy set {policy} --stop-backup {repository}");
       case SHOW_POLICY -> Selectors.CONFIGURATION.of("policy show {policy}");
       case RUN_POLICY -> Selectors.HOST.of("policy run {policy}");
       case PREVIEW_POLICY -> Selectors.HOST.of("policy run {policy} --dry-run");

@@ -1,6 +1,5 @@
 package io.lumeo.cli;
 
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.environment.EnvironmentVariables;
 import io.lumeo.service.environment.LocalUser;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.lumeo.cli;
 
-import io.lumeo.cli.pools.CliPoolCommandFormatter;
-import io.lumeo.pools.PoolAction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.PrometheusRuleRenderer;
+import io.lumeo.cli.pools.CliPoolCommandFormatter;
+import io.lumeo.pools.PoolAction;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.testing.RepositoryPaths;

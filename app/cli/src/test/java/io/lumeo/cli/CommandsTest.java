@@ -479,7 +479,8 @@ class CommandsTest {
     assertThat(would("volume", "create", "w", "2G", "--dry-run").out())
         .isEqualTo("would create volume 'w' of 2 GiB\n");
     assertThat(would("volume", "delete", "v", "-n").out())
-        .isEqualTo("would move 'v' to the trash\npurging this volume from the trash would free 0 B\n");
+        .isEqualTo(
+            "would move 'v' to the trash\npurging this volume from the trash would free 0 B\n");
     assertThat(would("volume", "resize", "v", "1M", "-n").out())
         .isEqualTo("would shrink 'v' to 1 MiB\n");
     assertThat(would("volume", "trim", "v", "-n").out()).startsWith("would deallocate");

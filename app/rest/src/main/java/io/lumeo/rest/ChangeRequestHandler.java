@@ -152,7 +152,8 @@ final class ChangeRequestHandler {
   private String namedObject(ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
     var path = RequestAuditTracker.object(route, request);
     var target = route.isStorageChange() ? readResource(route, request, caller).tree() : null;
-    var name = Json.at(target, "originalName") instanceof String former ? former : Json.at(target, "name");
+    var name =
+        Json.at(target, "originalName") instanceof String former ? former : Json.at(target, "name");
     return name instanceof String known && Json.at(target, "uuid") instanceof String uuid
         ? path.replace(uuid, known)
         : path;

@@ -354,11 +354,12 @@ class HostChangesApiTest {
     var task =
         api.ask(
             "PATCH",
-            HOST + "/volumes/data",
+            HOST + "/volumes/" + api.ask("GET", HOST + "/volumes/data", "").get("uuid"),
             "{\"sizeBytes\": %d}".formatted(240 * MIB),
             "Prefer",
             "respond-async");
     isMade.await();
+    assertThat(task.get("object")).asString().endsWith("/volumes/data");
     var path = "/tasks/" + task.get("id");
     assertThat(api.ask("GET", path, ""))
         .containsEntry("state", "running")

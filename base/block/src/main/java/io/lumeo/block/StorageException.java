@@ -91,7 +91,10 @@ public abstract sealed class StorageException extends IOException
       case Busy _ -> new Busy(message, remedies);
       case OutOfSpace full -> new OutOfSpace(message, full.missingBytes(), remedies);
       case Denied _ -> new Denied(message, remedies);
-      case Damaged _ -> message.template() == null ? new Damaged(text, this, remedies) : new Damaged(message, remedies);
+      case Damaged _ ->
+          message.template() == null
+              ? new Damaged(text, this, remedies)
+              : new Damaged(message, remedies);
       case CommandFailed _ -> new CommandFailed(text, this, remedies);
       case TimedOut _ -> new TimedOut(text, remedies);
       case Unavailable _ -> new Unavailable(text, this, remedies);

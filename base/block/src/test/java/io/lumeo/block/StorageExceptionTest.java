@@ -1,9 +1,9 @@
 package io.lumeo.block;
 
-import io.lumeo.problem.Remedy;
-import io.lumeo.problem.Message;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.problem.Message;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -56,7 +56,8 @@ class StorageExceptionTest {
     var remedies = new Remedy[] {Remedy.manual("wait")};
     for (var type : subclassesOf(StorageException.class).toList()) {
       for (var constructor : type.getConstructors()) {
-        if (List.of(constructor.getParameterTypes()).equals(List.of(Message.class, Remedy[].class))) {
+        if (List.of(constructor.getParameterTypes())
+            .equals(List.of(Message.class, Remedy[].class))) {
           var failure = (StorageException) constructor.newInstance(message, remedies);
           var changed = failure.mapRemedies(remedy -> remedy.withInstruction("retry"));
 

@@ -1,10 +1,10 @@
 package io.lumeo.helper;
 
-import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.LocalCommandRunner;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

@@ -131,16 +131,13 @@ public final class AutoExtendPolicy {
       exceededLimits.add(
           ("the next auto-extend step grows it to %s, above its maximum of %s, which the"
                   + " storage system does not enforce")
-              .formatted(
-                  HumanFormat.bytes(next), HumanFormat.bytes(maximum)));
+              .formatted(HumanFormat.bytes(next), HumanFormat.bytes(maximum)));
     }
     var cost = cost(next);
     if (cost > space.freeBytes()) {
       exceededLimits.add(
           "the next auto-extend step needs %s, but the volume group has %s free; add a device"
-              .formatted(
-                  HumanFormat.bytes(cost),
-                  HumanFormat.bytes(space.freeBytes())));
+              .formatted(HumanFormat.bytes(cost), HumanFormat.bytes(space.freeBytes())));
     } else if (cost > available(0)) {
       exceededLimits.add(
           "the next auto-extend step needs %s and would use the reserve of %s"
@@ -305,9 +302,7 @@ public final class AutoExtendPolicy {
           "; %d steps of %s bring it below the threshold".formatted(steps, rule.step().format()));
     }
     if (wanted > maxBytes) {
-      stepDetails
-          .append("; capped at its maximum of ")
-          .append(HumanFormat.bytes(maxBytes));
+      stepDetails.append("; capped at its maximum of ").append(HumanFormat.bytes(maxBytes));
     }
     return stepDetails.toString();
   }
@@ -332,8 +327,7 @@ public final class AutoExtendPolicy {
         });
     return new Blocked(
         0,
-        "%s, and is at its maximum of %s"
-            .formatted(trigger, HumanFormat.bytes(maxBytes)),
+        "%s, and is at its maximum of %s".formatted(trigger, HumanFormat.bytes(maxBytes)),
         List.copyOf(help));
   }
 
@@ -349,9 +343,7 @@ public final class AutoExtendPolicy {
     var shortage =
         "the volume group has %s free beyond its reserve of %s, but needs %s"
             .formatted(
-                HumanFormat.bytes(available),
-                rule.reserve().format(),
-                HumanFormat.bytes(cost));
+                HumanFormat.bytes(available), rule.reserve().format(), HumanFormat.bytes(cost));
     var devices = devicesFor(cost);
     if (!devices.isEmpty()) {
       return new AddDevices(devices, "%s; %s".formatted(reason, shortage));
@@ -362,8 +354,7 @@ public final class AutoExtendPolicy {
           size,
           less,
           cost(less),
-          "%s; cannot reach %s because %s"
-              .formatted(reason, HumanFormat.bytes(to), shortage));
+          "%s; cannot reach %s because %s".formatted(reason, HumanFormat.bytes(to), shortage));
     }
     return new Blocked(
         cost - available,

@@ -63,7 +63,7 @@ class SnapshotAdmissionCheckerTest {
     assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB + 4096)))
         .isEqualTo(
             new Refused(
-                "pool pool0 has 2 MiB of metadata free, but LVM requires 2 MiB to create a"
+                "pool pool0 has 1.99 MiB of metadata free, but LVM requires 2 MiB to create a"
                     + " snapshot",
                 List.of("extend the pool's metadata", "delete snapshots")));
     assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(GIB, GIB - 4 * MIB)))

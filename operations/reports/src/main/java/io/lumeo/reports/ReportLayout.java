@@ -167,15 +167,10 @@ final class ReportLayout {
     row.add(plan.host().isEmpty() ? plain("all") : name(plan.host()));
     row.add(plan.group().isEmpty() ? plain("all") : name(plan.group()));
     var unknown = " (%d of its parts too new to forecast)".formatted(plan.unknown());
-    row.add(
-        plain(
-            HumanFormat.bytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
+    row.add(plain(HumanFormat.bytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
     for (var need : plan.needs()) {
       var missing = ": buy " + HumanFormat.bytes(need.missingBytes());
-      row.add(
-          plain(
-              HumanFormat.bytes(need.bytes())
-                  + (need.missingBytes() == 0 ? "" : missing)));
+      row.add(plain(HumanFormat.bytes(need.bytes()) + (need.missingBytes() == 0 ? "" : missing)));
     }
     return row;
   }
@@ -378,8 +373,7 @@ final class ReportLayout {
       return plain(NONE);
     }
     var bytes = growth.bytesPerDay();
-    return plain(
-        (bytes < 0 ? "−" : "+") + HumanFormat.bytes(Math.abs(bytes)) + " a day");
+    return plain((bytes < 0 ? "−" : "+") + HumanFormat.bytes(Math.abs(bytes)) + " a day");
   }
 
   private static Text size(@Nullable Long bytes) {

@@ -26,8 +26,6 @@ public record SizeChange(int sign, long bytes) {
     throw new StorageException.InvalidArgument(
         "invalid size change %s%s for the current size of %s: the result is out of range"
             .formatted(
-                sign < 0 ? "-" : "+",
-                HumanFormat.bytes(bytes),
-                HumanFormat.bytes(currentBytes)));
+                sign < 0 ? "-" : "+", HumanFormat.bytes(bytes), HumanFormat.bytes(currentBytes)));
   }
 }

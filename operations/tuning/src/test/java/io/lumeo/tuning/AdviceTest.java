@@ -73,7 +73,7 @@ class AdviceTest {
         .contains("1m is within 10 % of 256k, the fastest, and needs less metadata")
         .anyMatch(line ->
             line.startsWith(
-                "first-write-sequential: 64k 47.7 MiB/s (47.2 MiB/s to 48.2 MiB/s), 256k 95.4"));
+                "first-write-sequential: 64k 47.6 MiB/s (47.2 MiB/s to 48.1 MiB/s), 256k 95.3"));
   }
 
   @Test

@@ -164,16 +164,18 @@ final class BackupCommands {
     var added = backups(options).addRepository(spec, options.reason);
     var next =
         added.warning() == null
-            ? RemedyAction.BACK_UP_DAILY.of("", repository).withInstruction("use it with '{command}'")
-            : RemedyAction.ADD_REPOSITORY.of().withInstruction("add one elsewhere with '{command}'");
+            ? RemedyAction.BACK_UP_DAILY
+                .of("", repository)
+                .withInstruction("use it with '{command}'")
+            : RemedyAction.ADD_REPOSITORY
+                .of()
+                .withInstruction("add one elsewhere with '{command}'");
     return session.finish(
         options,
         "add repository '%s' at %s".formatted(repository, added.address()),
         "added repository '%s' at %s; %s"
             .formatted(
-                repository,
-                added.address(),
-                next.withOptions(options.commandOptions()).text()),
+                repository, added.address(), next.withOptions(options.commandOptions()).text()),
         added);
   }
 

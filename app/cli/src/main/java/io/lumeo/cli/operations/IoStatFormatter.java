@@ -28,10 +28,8 @@ final class IoStatFormatter {
           column("R/S", IoStatRow::read, IoStatFormatter::requests),
           column("W/S", IoStatRow::write, IoStatFormatter::requests),
           column("F/S", IoStatRow::flush, IoStatFormatter::requests),
-          column(
-              "READ/S", IoStatRow::read, it -> HumanFormat.bytes(it.bytesPerSecond())),
-          column(
-              "WRITE/S", IoStatRow::write, it -> HumanFormat.bytes(it.bytesPerSecond())),
+          column("READ/S", IoStatRow::read, it -> HumanFormat.bytes(it.bytesPerSecond())),
+          column("WRITE/S", IoStatRow::write, it -> HumanFormat.bytes(it.bytesPerSecond())),
           column("R-WAIT", IoStatRow::read, it -> latency(it, it.meanSeconds())),
           column("W-WAIT", IoStatRow::write, it -> latency(it, it.meanSeconds())),
           column("F-WAIT", IoStatRow::flush, it -> latency(it, it.meanSeconds())),

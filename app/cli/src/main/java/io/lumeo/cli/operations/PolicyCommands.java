@@ -1,12 +1,12 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.problem.Remedy;
 import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
@@ -223,7 +223,8 @@ record PolicyCommands(CliSession session) {
     return print(options, edited, List.of());
   }
 
-  private int print(ConfigEditOptions options, PolicyService.PolicyEditResult edited, List<Remedy> hints) {
+  private int print(
+      ConfigEditOptions options, PolicyService.PolicyEditResult edited, List<Remedy> hints) {
     var message = Remedy.appendTo(message(edited, options instanceof PolicyOptions), hints);
     return session.finish(
         options, edited.action(), message, new PolicyEditResult(edited.policy(), edited.version()));

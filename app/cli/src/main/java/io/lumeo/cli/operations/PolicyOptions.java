@@ -1,20 +1,20 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.configuration.settings.BackupSettings;
-import java.util.TreeSet;
-import java.util.LinkedHashSet;
-import io.lumeo.problem.RemedyAction;
-import io.lumeo.problem.Remedy;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
+import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.settings.RetentionConfigSection;
 import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -191,7 +191,8 @@ final class PolicyOptions extends ConfigEditOptions {
         if (one.retention().last() > 0) {
           others.add("last");
         }
-        new TreeSet<>(one.retention().buckets().keySet()).forEach(period -> others.add(period.configKey()));
+        new TreeSet<>(one.retention().buckets().keySet())
+            .forEach(period -> others.add(period.configKey()));
       }
     }
     others.removeAll(given.keySet());

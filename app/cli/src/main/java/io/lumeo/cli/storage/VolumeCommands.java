@@ -245,8 +245,7 @@ final class VolumeCommands {
       var sizes =
           "%s, with %s of data"
               .formatted(
-                  HumanFormat.bytes(image.sizeBytes()),
-                  HumanFormat.bytes(image.dataBytes()));
+                  HumanFormat.bytes(image.sizeBytes()), HumanFormat.bytes(image.dataBytes()));
       printer.document(image, () -> printer.line("wrote %s: %s".formatted(file, sizes)));
     } else if (format != null) {
       throw new StorageException.InvalidArgument("--format needs a FILE to write the image to");

@@ -184,6 +184,9 @@ class NativePoolOperationsTest {
           .as(command)
           .contains("is in the pool's directory, so its backups would be lost");
     }
+    assertThat(lumeo.run("backup init other %s/other --dir %1$s".formatted(pool).split(" ")).out())
+        .contains("add one elsewhere with 'lumeo backup init NAME ADDRESS --dir")
+        .doesNotContain("policy add");
     assertThat(
             lumeo
                 .run("backup init %s-beside --dry-run --dir %1$s".formatted(pool).split(" "))

@@ -91,8 +91,7 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
   private void printProgress(String node, long checkedBytes) {
     if (System.nanoTime() - lastReportNanos > REPORT_INTERVAL.toNanos()) {
       lastReportNanos = System.nanoTime();
-      console.print(
-          "%s: %s checked so far\n".formatted(node, HumanFormat.bytes(checkedBytes)));
+      console.print("%s: %s checked so far\n".formatted(node, HumanFormat.bytes(checkedBytes)));
     }
   }
 

@@ -4,7 +4,6 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.function.DoubleToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 

@@ -1,11 +1,11 @@
 package io.lumeo.common.text;
 
-import org.junit.jupiter.params.provider.CsvFileSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvFileSource;
 
 class HumanFormatTest {
 

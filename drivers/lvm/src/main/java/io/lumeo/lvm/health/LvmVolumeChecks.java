@@ -152,10 +152,7 @@ record LvmVolumeChecks(LvmHealthCheckContext host, ProblemCollector problems) {
         volume,
         "volume %s has a size of %s, but its %s file system is only %s"
             .formatted(
-                name(volume),
-                bytes(volume.sizeBytes()),
-                fileSystem.type(),
-                bytes(fileSystemBytes)),
+                name(volume), bytes(volume.sizeBytes()), fileSystem.type(), bytes(fileSystemBytes)),
         advice);
   }
 

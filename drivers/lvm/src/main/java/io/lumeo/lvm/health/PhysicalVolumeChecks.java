@@ -66,10 +66,7 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
 
   private static String describeSizes(PhysicalVolumeRow device) {
     return "device %s has a size of %s, but LVM uses only %s"
-        .formatted(
-            device.path(),
-            bytes(device.deviceBytes()),
-            bytes(device.sizeBytes()));
+        .formatted(device.path(), bytes(device.deviceBytes()), bytes(device.sizeBytes()));
   }
 
   /// Long because it has one case per fault.
@@ -223,9 +220,7 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
             .findFirst()
             .map(device ->
                 " to %s, but LVM expects %s"
-                    .formatted(
-                        bytes(device.deviceBytes()),
-                        bytes(device.sizeBytes())))
+                    .formatted(bytes(device.deviceBytes()), bytes(device.sizeBytes())))
             .orElse("");
   }
 

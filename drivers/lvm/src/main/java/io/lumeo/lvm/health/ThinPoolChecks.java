@@ -103,10 +103,7 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
         ProblemCode.POOL_OVER_PROVISIONED,
         pool,
         "pool %s has a size of %s, but its volumes total %s and LVM does not auto-extend the pool"
-            .formatted(
-                name(pool),
-                bytes(pool.data().sizeBytes()),
-                bytes(provisioned)),
+            .formatted(name(pool), bytes(pool.data().sizeBytes()), bytes(provisioned)),
         host.advisor()
             .propose(
                 Change.SetProperties.of(
@@ -205,8 +202,7 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
                 .formatted(group, name)
             : ("the metadata spare of volume group %s (a volume reserved for pool"
                     + " repairs) is %s, but pool %s needs %s")
-                .formatted(
-                    group, bytes(spare), name, bytes(metadata.sizeBytes())),
+                .formatted(group, bytes(spare), name, bytes(metadata.sizeBytes())),
         List.of(
             manual(
                 ("Keep %s free in the volume group. LVM creates a spare metadata volume"

@@ -1,10 +1,9 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.problem.Remedy;
-import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.BootReferenceFinder;
@@ -16,6 +15,7 @@ import io.lumeo.lvm.report.LvmReportCommand;
 import io.lumeo.lvm.report.LvmReportParser;
 import io.lumeo.lvm.report.LvmVersion;
 import io.lumeo.lvm.report.UnreadableReportException;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.UsageSample;
 import java.time.Duration;
 import java.time.Instant;
@@ -229,10 +229,12 @@ public final class LvmStateReader {
 
   /// This host's LVM is the default system, so its user may only have forgotten to select a pool.
   private StorageException rootRequired() {
-    var message = "LVM on %s requires root privileges; run as root or use --sudo".formatted(host.host());
+    var message =
+        "LVM on %s requires root privileges; run as root or use --sudo".formatted(host.host());
     return host.host().equals(LocalCommandRunner.HOST)
         ? new StorageException.Denied(
-            message, Remedy.manual("for a Lumeo pool, specify its directory with --dir or LUMEO_DIR"))
+            message,
+            Remedy.manual("for a Lumeo pool, specify its directory with --dir or LUMEO_DIR"))
         : new StorageException.Denied(message);
   }
 

@@ -219,7 +219,11 @@ public final class ChangeService {
   /// bookkeeping. Not for a dry run.
   public PlanOutcome change(StorageSystem system, ChangeAuthor author, Change change)
       throws StorageException {
-    var request = new ChangeRequest(system, author, change);
+    // The record of a snapshot needs the name of its volume, which only an inventory has.
+    var request =
+        change instanceof Change.CreateSnapshot
+            ? new ChangeRequest(system, author, _ -> change).within(InventoryScope.existing(change))
+            : new ChangeRequest(system, author, change);
     if (change instanceof Change.SetTags tags
         && Stream.concat(tags.add().stream(), tags.remove().stream())
             .allMatch(VolumeTags::isInternal)) {

@@ -164,6 +164,7 @@ class ChangeServiceTest {
             "snapshot.rename done");
     var entry = fixture.records("snapshot.create").getFirst().entry();
     assertThat(entry.targets()).containsExactly(home, made);
+    assertThat(entry.objectName()).contains("home@one");
     assertThat(entry.system()).isEqualTo("host");
     assertThat(entry.reason()).startsWith("requested by anna: take the thin snapshot one");
   }

@@ -1,7 +1,5 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.problem.RemedyAction;
-import io.lumeo.problem.Remedy;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
@@ -11,6 +9,8 @@ import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.policy.RepositoryPlacementCheck;
 import java.io.IOException;

@@ -21,7 +21,9 @@ public final class FreedSpaceEstimator {
   /// a volume matters more than its space, and should not wait for a scan.
   static Optional<String> describeSnapshots(
       ServiceContext context, StorageSystem system, Inventory inventory, List<Change> changes) {
-    return changes.stream().allMatch(change -> deleted(change).flatMap(inventory::volume).filter(Volume::isSnapshot).isPresent())
+    return changes.stream()
+            .allMatch(change ->
+                deleted(change).flatMap(inventory::volume).filter(Volume::isSnapshot).isPresent())
         ? describe(context, system, inventory, changes)
         : Optional.empty();
   }
@@ -40,7 +42,8 @@ public final class FreedSpaceEstimator {
       return Optional.empty();
     }
     var noun = volumes.stream().allMatch(Volume::isSnapshot) ? "snapshot" : "volume";
-    var what = volumes.size() == 1 ? "this " + noun : "the " + HumanFormat.count(volumes.size(), noun);
+    var what =
+        volumes.size() == 1 ? "this " + noun : "the " + HumanFormat.count(volumes.size(), noun);
     var action =
         changes.getFirst() instanceof Change.Trash
             ? "purging %s from the trash".formatted(what)

@@ -250,8 +250,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
         .filter(found -> found.id().equals(id))
         .map(found ->
             "%s of %s will be deleted"
-                .formatted(
-                    HumanFormat.bytes(found.mappedBytes()), describeOrphan(found)))
+                .formatted(HumanFormat.bytes(found.mappedBytes()), describeOrphan(found)))
         .findAny()
         .orElseThrow(() ->
             new StorageException.NotFound(

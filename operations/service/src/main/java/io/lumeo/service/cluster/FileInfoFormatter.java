@@ -12,8 +12,7 @@ public final class FileInfoFormatter {
   private FileInfoFormatter() {}
 
   public static String of(FileVersion file) {
-    return "%s (id %d, %s)"
-        .formatted(file.path(), file.id(), HumanFormat.bytes(file.sizeBytes()));
+    return "%s (id %d, %s)".formatted(file.path(), file.id(), HumanFormat.bytes(file.sizeBytes()));
   }
 
   public static String of(DirectoryStorageRule rule) {

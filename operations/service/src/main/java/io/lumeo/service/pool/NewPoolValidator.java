@@ -89,8 +89,7 @@ public final class NewPoolValidator {
           ("the data size %s is smaller than one block of %s; increase the size or reduce"
                   + " the block size")
               .formatted(
-                  HumanFormat.bytes(dataBytes()),
-                  HumanFormat.bytes(format.dataBlockBytes())));
+                  HumanFormat.bytes(dataBytes()), HumanFormat.bytes(format.dataBlockBytes())));
     }
   }
 
@@ -124,8 +123,7 @@ public final class NewPoolValidator {
       throw new StorageException.OutOfSpace(
           ("not enough space for %s of metadata at %s: %s free; choose another location or"
                   + " a smaller --meta-size")
-              .formatted(
-                  HumanFormat.bytes(sizeBytes), path, HumanFormat.bytes(free)));
+              .formatted(HumanFormat.bytes(sizeBytes), path, HumanFormat.bytes(free)));
     }
   }
 

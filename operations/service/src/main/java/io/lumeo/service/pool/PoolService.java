@@ -139,13 +139,10 @@ public record PoolService(ServiceContext context) {
       changes.add(new Change.ExtendPoolMetadata(pool.uuid(), metadataBytes));
     }
     var andMetadata =
-        metadataBytes == 0
-            ? ""
-            : " and %s of metadata".formatted(HumanFormat.bytes(metadataBytes));
+        metadataBytes == 0 ? "" : " and %s of metadata".formatted(HumanFormat.bytes(metadataBytes));
     return ChangeSet.of(changes)
         .withSummary(
-            "pool extended to %s of data%s"
-                .formatted(HumanFormat.bytes(dataBytes), andMetadata));
+            "pool extended to %s of data%s".formatted(HumanFormat.bytes(dataBytes), andMetadata));
   }
 
   private void warnIfReservationIsIneffective(Pool pool, PropertyValues properties) {

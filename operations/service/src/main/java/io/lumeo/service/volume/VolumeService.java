@@ -262,8 +262,7 @@ public record VolumeService(ServiceContext context) {
             ? "; connected clients see the new size after reopening the volume"
             : "";
     var summary =
-        "volume '%s' resized to %s%s"
-            .formatted(volume.name(), HumanFormat.bytes(bytes), later);
+        "volume '%s' resized to %s%s".formatted(volume.name(), HumanFormat.bytes(bytes), later);
     if (wanted.direction() == ResizeSpec.Direction.SHRINK
         || (wanted.direction() == ResizeSpec.Direction.EITHER && bytes < volume.sizeBytes())) {
       return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).withSummary(summary);

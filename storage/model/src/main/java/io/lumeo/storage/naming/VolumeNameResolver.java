@@ -1,10 +1,10 @@
 package io.lumeo.storage.naming;
 
-import io.lumeo.problem.Remedy;
-import io.lumeo.problem.Message;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.problem.Message;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -319,7 +319,7 @@ public final class VolumeNameResolver {
     if (isInTrash(name) && matches(name, volume -> !isTrashed(volume)).isEmpty()) {
       throw new StorageException.NotFound(
           "%s on %s is in the trash".formatted(HumanFormat.sanitize(name), systemName()),
-restoreRemedy(name));
+          restoreRemedy(name));
     }
     var other = describeMismatch(name, noun);
     if (other.isPresent()) {
