@@ -7,7 +7,8 @@ export function bytes(size: number | null | undefined): string {
   if (size === null || size === undefined) {
     return '–';
   }
-  let value = Math.round(Math.abs(size));
+  const whole = Math.round(Math.abs(size));
+  let value = whole < 1024 ? whole : whole + 0.99;
   let unit = 0;
   while (value >= 1024 && unit < UNITS.length - 1) {
     value /= 1024;

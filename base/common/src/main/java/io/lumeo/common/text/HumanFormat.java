@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 public final class HumanFormat {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
   private static final BigDecimal KIB = BigDecimal.valueOf(1024);
+  private static final BigDecimal ALMOST_A_BYTE = new BigDecimal("0.99");
   private static final int MAX_TEXT_LENGTH = 80;
   private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
 
@@ -20,7 +21,8 @@ public final class HumanFormat {
   /// otherwise one: `9.99 GiB`, `15.8 GiB`. It is rounded down, because free space must not look
   /// larger than it is. The console's `format.ts` has the same rule.
   public static String bytes(long bytes) {
-    var value = BigDecimal.valueOf(bytes);
+    // 1.1G has lost a fraction of a byte when it was parsed, and must not become 1.09 GiB.
+    var value = BigDecimal.valueOf(bytes).add(bytes < 1024 ? BigDecimal.ZERO : ALMOST_A_BYTE);
     int unit = 0;
     while (value.abs().compareTo(KIB) >= 0) {
       value = value.divide(KIB);

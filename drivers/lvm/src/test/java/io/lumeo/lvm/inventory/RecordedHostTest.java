@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.report.LogicalVolumeAttributes;
 import io.lumeo.testing.CommandTranscript;
@@ -96,7 +99,26 @@ class RecordedHostTest {
             _ -> new CommandResult(exit, report, "  " + complaint + "\n", Duration.ZERO, false));
     assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).report())
         .isInstanceOf(StorageException.Denied.class)
-        .hasMessageContaining("requires root privileges");
+        .hasMessageContaining("requires root privileges")
+        .hasMessageNotContaining("--dir");
+  }
+
+  @Test
+  void aUserWithoutAccessToTheLocalLvmLearnsHowToSelectAPool() {
+    var host =
+        new CommandRunner() {
+          @Override
+          public String host() {
+            return LocalCommandRunner.HOST;
+          }
+
+          @Override
+          public CommandResult run(HostCommand command) {
+            return new CommandResult(5, "", "open failed: Permission denied", Duration.ZERO, false);
+          }
+        };
+    assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).report())
+        .hasMessageContaining("specify its directory with --dir");
   }
 
   @Test
