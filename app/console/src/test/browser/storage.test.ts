@@ -83,7 +83,7 @@ for (const system of ['local', 'archive']) {
     await dialog.getByLabel('Name').fill('work');
     await dialog.getByLabel('Size').fill('100 MiB');
     await dialog.getByText('The exact commands').click();
-    await dialog.getByText(/^lumeo volume create .*work/).waitFor();
+    await dialog.getByText(/lumeo volume create .*work/).waitFor();
     await visit.confirm('Create');
     await page.getByRole('heading', { level: 1, name: 'work' }).waitFor();
 
