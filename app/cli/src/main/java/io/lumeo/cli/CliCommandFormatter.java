@@ -47,7 +47,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
             invocation.program(syntax.needsRoot()).stream().map(HumanFormat::shellQuote),
             Stream.of(arguments),
             acceptedOptions(syntax, given).stream().map(HumanFormat::shellQuote))
-        .flatMap(words -> words)
+        .flatMap(part -> part)
         .collect(Collectors.joining(" "));
   }
 
