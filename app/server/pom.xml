@@ -111,6 +111,10 @@
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
+        <configuration>
+          <!-- The default directory may have the markers of release 0.3.0, which unpacked to another place. -->
+          <markersDirectory>${project.build.directory}/native-markers</markersDirectory>
+        </configuration>
         <executions>
           <execution>
             <id>class-path</id>
