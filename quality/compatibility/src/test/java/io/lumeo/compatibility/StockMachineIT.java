@@ -22,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Nightly
 @Tag("bin")
 class StockMachineIT {
-  /// Starts the server, and expects that the tests neither compile it again nor replace its build.
+  /// Starts the server, and expects that the tests reuse its build. Maven compiles only the few
+  /// modules again whose tests add dependencies.
   private static final String TWO_COMMANDS =
       """
       cd ~/lumeo
@@ -33,8 +34,7 @@ class StockMachineIT {
       test ! -e app/server/target/test-classes
       ls app/server/target/current/*.aot
       ./dev test HumanFormatTest
-      test -z "$(find -L app/server/target/current/lib */*/target/classes/io -type f -newer ../up.log \\( -name '*.jar' -o -name '*.class' \\) \\
-        ! -path 'quality/*')"
+      test -z "$(find -L app/server/target/current/lib {base,engine,net,storage,cluster,drivers}/*/target/classes -newer ../up.log -regex '.*[.]\\(jar\\|class\\)')"
       test "$(ls app/server/target/builds | wc -l)" = 1
       bin/lumeo volume list
       """;
