@@ -26,7 +26,7 @@ import { Boundary, Empty, Page } from './components/page.tsx';
 import { StartedTask } from './components/task.tsx';
 import { titleOf } from './problem-text.ts';
 import { Link, to, useAddress } from './router.tsx';
-import { SessionGate, useSession } from './session.tsx';
+import { SessionGate, useActorLabel, useSession } from './session.tsx';
 import { chooseLanguage, chooseTheme, useLanguage, useTheme } from './settings.ts';
 import { Mark, SignIn } from './sign-in.tsx';
 import type { Messages } from './messages/index.ts';
@@ -173,6 +173,7 @@ const OWNER = 'owner';
 /** Shows the current user and their preferences. */
 function Person() {
   const { t } = useMessages();
+  const actorLabel = useActorLabel();
   const { session, leave } = useSession();
   const language = useLanguage();
   const light = useTheme();
@@ -190,7 +191,7 @@ function Person() {
         </select>
       </div>
       <p>
-        <strong>{session.user}</strong> <span>{t.roles[session.role]}</span>
+        <strong>{session.user === OWNER ? actorLabel(session.owner.actor) : session.user}</strong> <span>{t.roles[session.role]}</span>
       </p>
       {session.user !== OWNER && (
         <Opener label={t.password.change} style="plain" needs="viewer" dialog={(onClose) => <ChangePassword onClose={onClose} />} />

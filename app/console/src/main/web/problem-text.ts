@@ -10,7 +10,7 @@ const TERMS = new Set(['term', 'group', 'resource']);
 export function translated(code: string, part: string, values: Record<string, string>, language: Language): string | undefined {
   const template = language === 'zh-CN' ? problemsZh[`${code}.${part}`] : undefined;
   return template?.replaceAll(/\{(\w+)\}/g, (_, name: string) => {
-    const value = values[name] ?? '?';
+    const value = (name === 'host' ? values['hostLabel'] : undefined) ?? values[name] ?? '?';
     return TERMS.has(name) ? (termsZh.get(value) ?? value) : value;
   });
 }

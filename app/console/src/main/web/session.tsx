@@ -4,6 +4,7 @@ import { listen } from './api/events.ts';
 import { forget } from './api/live.ts';
 import type { Role, Schemas, Session } from './api/model.ts';
 import { Problem, change, get, onSignedOut, signWith } from './api/request.ts';
+import { useMessages } from './messages/index.ts';
 import { go, segments, to } from './router.tsx';
 
 /** The current user's session and permissions. */
@@ -135,4 +136,11 @@ function broughtAlong(): SignIn | null {
     return { provider: { state, code: query.get('code'), error: query.get('error') } };
   }
   return null;
+}
+
+/** Returns a function that names an actor of the audit log for people. The server's own user also has a login name. */
+export function useActorLabel(): (actor: string) => string {
+  const { t } = useMessages();
+  const { owner } = useSession().session;
+  return (actor) => (actor === owner.actor ? owner.name + t.marks.aside(actor) : actor);
 }

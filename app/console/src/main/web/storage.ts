@@ -69,6 +69,12 @@ export function useAddress(): (system: string, path: string) => string {
   return (system, path) => addressOf(systems ?? [], system, path);
 }
 
+/** Returns a function that names a system for people. Every page uses it: the stored name `local` means LVM in a command. */
+export function useSystemLabel(): (system: string) => string {
+  const systems = useResource<System[]>('/systems').data;
+  return (system) => (systems ? (systems.find(({ name }) => name === system)?.address ?? system) : '…');
+}
+
 export function addressOf(systems: Pick<System, 'name' | 'address' | 'served'>[], system: string, path: string): string {
   const found = systems.find(({ name }) => name === system);
   return systems.length === 1 && found?.served ? path : `${found?.address ?? system}:${path}`;

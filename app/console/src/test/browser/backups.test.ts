@@ -145,6 +145,20 @@ test('a backup is restored; damage and a missing disk are shown; and everything 
   await visit.end(/40[34] \(/);
 });
 
+test('a policy warns when it gets a repository inside the pool', async ({ browser }) => {
+  await api('POST', '/repositories', { name: 'inside', address: join(poolDirectory, 'inside'), password: PASSWORD });
+  await api('POST', '/policies', { id: 'risky', volumes: ['local:office'], schedule: '0 0 29 2 *', keep: 2 });
+  const visit = await Visit.signedIn(browser, 'administrator');
+  await visit.page.goto('/policies/risky');
+  await visit.page.getByRole('button', { name: 'Add backups' }).click();
+  await visit.page.getByRole('dialog').getByRole('combobox').selectOption('inside');
+  await visit.confirm('Save');
+  await visit.page.getByText("is in the pool's directory, so its backups would be lost").waitFor();
+  await visit.end();
+  await api('DELETE', '/policies/risky');
+  await api('DELETE', '/repositories/inside');
+});
+
 test('the backups of a policy are set up on its page, and show in the overview, the tasks and the audit log', async ({ browser }) => {
   await api('POST', '/repositories', { name: 'usb', address: join(directory, 'usb'), password: PASSWORD });
   await api('POST', '/policies', { id: 'office', volumes: ['local:office'], schedule: '0 0 29 2 *', keep: 2 });

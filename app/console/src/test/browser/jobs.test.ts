@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Forecast, Role, Task, Volume } from '../../main/web/api/model.ts';
@@ -290,4 +290,19 @@ test('each role sees what it may do, and no more', async ({ browser }) => {
     await visit.signOut();
     await visit.end();
   }
+});
+
+test("the server's own user has one name in the menu, the tasks and the audit log", async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { username, uid } = userInfo();
+  const person = `${username} (uid:${String(uid)})`;
+  await api('POST', '/reports', { days: 1 }, { Prefer: 'respond-async' });
+  await visit.page.route('**/api/v1/session', async (route) => route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), user: 'owner' } }));
+  for (const address of ['/tasks', '/audit']) {
+    await visit.page.goto(address);
+    await visit.page.locator('.person').getByText(person).waitFor();
+    await visit.page.locator('main').getByText(person).first().waitFor();
+    expect(await visit.page.locator('body').innerText(), address).not.toMatch(/\bowner\b/);
+  }
+  await visit.end();
 });

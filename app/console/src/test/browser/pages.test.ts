@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import type axe from 'axe-core';
 import { expect } from 'vitest';
 import type { Volume } from '../../main/web/api/model.ts';
-import { LOCAL, api, createVolume } from './api.ts';
+import { LOCAL, api, createVolume, directory } from './api.ts';
 import type { Look } from './visit.ts';
 import { DESK, NIGHT, PAGES, PHONE, Visit, test } from './visit.ts';
 
@@ -24,6 +24,9 @@ test('every page can be read and used by everybody', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
   for (const [name, address] of Object.entries(PAGES)) {
     await visit.go(address);
+    if (name !== 'configuration') {
+      expect(await visit.page.locator('body').innerText(), `${name} shows the pool's stored name`).not.toMatch(/\blocal\b/);
+    }
     for (const { where, look, rules } of LOOKS) {
       await visit.look(look);
       expect(await visit.page.locator('main .failure').allTextContents(), `${name} ${where}`).toEqual([]);
@@ -50,6 +53,18 @@ test('the overview says what will be full first, and when', async ({ browser }) 
   await visit.end();
 });
 
+test('without a forecast, the overview does not reassure about a pool that is nearly full', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer');
+  const overview = await api<object>('GET', '/overview');
+  await visit.page.route('**/api/v1/overview', (route) => route.fulfill({ json: { ...overview, earliestFull: null } }));
+  await visit.page.goto('/');
+  await visit.page.getByRole('region', { name: 'Action required' }).getByText(/% full/).first().waitFor();
+  const first = visit.page.getByRole('region', { name: 'First to be full' });
+  await first.getByText('No date is forecast').waitFor();
+  expect(await first.innerText()).not.toMatch(/nothing|filling up/i);
+  await visit.end();
+});
+
 /** Commands, and what the demonstration data say in their own words. */
 const WRITTEN = /'[^']*lumeo [^']*'|Everything, once a day|take snapshots of everything/g;
 
@@ -69,7 +84,7 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.go('/audit');
   expect(await visit.page.locator('.result.done').first().textContent()).toBe('完成');
   await visit.go('/alerts');
-  await visit.page.getByText(/^local 上的.*存储池/).first().waitFor();
+  await visit.page.getByText(`${directory} 上的`).first().waitFor();
   await visit.page.getByRole('button', { name: /^扩容到/ }).first().click();
   await visit.page.getByRole('dialog').getByText('此后存储池无法再缩小').waitFor();
   expect(await englishIn(visit.page)).toEqual([]);
@@ -88,6 +103,10 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
     await visit.go(address);
     expect(await englishIn(visit.page), address).toEqual([]);
   }
+
+  await visit.go('/policies/daily');
+  await visit.page.locator('.day.kept').first().click();
+  await visit.page.locator('.kept-of-day').getByText('最新的快照').first().waitFor();
 
   await visit.go('/volumes');
   await visit.page.getByLabel('语言').selectOption('en');

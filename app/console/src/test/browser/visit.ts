@@ -220,12 +220,12 @@ export class Visit {
       .map(({ text }) => text);
   }
 
-  /** Takes a screenshot for the manual, with a plausible directory in place of the test's. */
+  /** Takes a screenshot for the manual, with a plausible directory and program in place of the test's. */
   async photograph(path: string): Promise<void> {
     await this.page.evaluate((directory) => {
       const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
       for (let text = texts.nextNode(); text; text = texts.nextNode()) {
-        text.nodeValue = text.nodeValue?.replaceAll(directory, '/srv/lumeo') ?? null;
+        text.nodeValue = text.nodeValue?.replaceAll(directory, '/srv/lumeo').replaceAll(/\/\S*\/bin\/lumeo /g, 'lumeo ') ?? null;
       }
     }, process.env['LUMEO_DIR'] ?? '');
     await this.page.screenshot({ path });

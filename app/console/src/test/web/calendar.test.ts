@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { calendarOf, longestFirst } from '../../main/web/calendar.ts';
 
-const kept = (at: string, until: string | null) => ({ at: `${at}T03:00:00Z`, until: until && `${until}T03:00:00Z`, reasons: [] });
+const kept = (at: string, until: string | null) => ({ at: `${at}T03:00:00Z`, until: until && `${until}T03:00:00Z`, reasons: [], messages: [] });
 
 test('the calendar has every day, also those without a run, and says how long the longest is kept', () => {
   const days = calendarOf({

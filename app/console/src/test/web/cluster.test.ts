@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { aboutNode, difference, outcomeOf, zonesOf } from '../../main/web/cluster.ts';
+import { aboutNode, difference, outcomeOf, withoutAlert, zonesOf } from '../../main/web/cluster.ts';
 import { statusOf } from '../../main/web/status.ts';
 
 test('zones hold only datanodes, and are in the order in which people count', () => {
@@ -31,4 +31,20 @@ test('a node is as bad as the worst alert about it or its disks', () => {
 
 test('a change of size has its sign', () => {
   expect([1024, 0, -1024].map(difference)).toEqual(['+1 KiB', '0 B', '−1 KiB']);
+});
+
+test('a problem of the masters is shown only until it has an alert', () => {
+  const problems = [
+    { code: 'datanode-down', subject: 'd1' },
+    { code: 'datanode-down', subject: 'd2' },
+    { code: 'extents-unreadable', subject: '' },
+  ] as const;
+  const codes = { 'datanode-down': 'node-down', 'extents-unreadable': 'data-unavailable' };
+  const alerts = [
+    { object: 'd1', problem: { code: 'node-down' } },
+    { object: 'd2', problem: { code: 'wal-async' } },
+    { object: 'pool', problem: { code: 'data-unavailable' } },
+  ];
+  expect(withoutAlert([...problems], codes, [])).toEqual(problems);
+  expect(withoutAlert([...problems], codes, alerts)).toEqual([problems[1]]);
 });

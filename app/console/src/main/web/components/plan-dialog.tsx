@@ -13,6 +13,7 @@ import type { Closing } from './dialog.tsx';
 import { Dialog } from './dialog.tsx';
 import { Failure } from './page.tsx';
 import { changed, work } from './task.tsx';
+import { useAddress, useSystemLabel } from '../storage.ts';
 
 /** The dialog for all storage changes. It shows the server's plan and applies exactly that plan. */
 
@@ -149,13 +150,15 @@ function Text({ of: { text, lang } }: { of: Localized }) {
 
 function Runs({ runs }: { runs: RunLine[] }) {
   const { t, language } = useMessages();
+  const address = useAddress();
+  const labelOf = useSystemLabel();
   return runs.length === 0 ? (
     <p>{t.plan.nothing}</p>
   ) : (
     <ul className="preview" aria-label={t.plan.title}>
       {runs.map((line) => (
         <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'dry-run' ? '' : 'error'}>
-          <strong>{actionName(line.verb, t)}</strong> {[line.host, line.object].filter(Boolean).join(':')}
+          <strong>{actionName(line.verb, t)}</strong> {line.object ? address(line.host, line.object) : labelOf(line.host)}
           {line.result !== 'dry-run' && t.marks.aside(t.results[line.result] ?? line.result)}
           <p className="hint"><Text of={localized(line.message, language)} /></p>
         </li>

@@ -4,7 +4,7 @@ import { clock, day, moment } from '../format.ts';
 import { grouped } from '../grouped.ts';
 import { Link } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { pageOf } from '../storage.ts';
+import { pageOf, useSystemLabel } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 
 const LANES = 12;
@@ -15,6 +15,7 @@ const TWO_DAYS_MILLIS = 172_800_000;
 /** Shows one lane per volume, from the oldest snapshot to now. */
 export function Timeline({ snapshots }: { snapshots: Located<Volume>[] }) {
   const { t, language } = useMessages();
+  const labelOf = useSystemLabel();
   const dated = snapshots.filter((each) => each.createdAt !== null);
   const lanes = [...grouped(dated, (each) => `${each.system}:${each.originUuid}`)].toSorted(
     ([, a], [, b]) => b.length - a.length,
@@ -28,7 +29,7 @@ export function Timeline({ snapshots }: { snapshots: Located<Volume>[] }) {
     <div className="timeline" role="group" aria-label={t.snapshots.timeline}>
       {lanes.slice(0, LANES).map(([origin, taken]) => (
         <div key={origin} className="lane">
-          <span className="origin" title={taken[0]?.system}>
+          <span className="origin" title={taken[0] && labelOf(taken[0].system)}>
             {taken[0]?.origin ?? '–'}
           </span>
           <div className="line">

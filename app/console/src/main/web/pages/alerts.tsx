@@ -12,7 +12,7 @@ import { PlanDialog } from '../components/plan-dialog.tsx';
 import { Command, State, TONES, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
-import { find, useStorage } from '../storage.ts';
+import { find, useStorage, useSystemLabel } from '../storage.ts';
 import { titleOf, translated } from '../problem-text.ts';
 import { useMessages } from '../messages/index.ts';
 import { Channels } from './channels.tsx';
@@ -82,6 +82,7 @@ export function Alerts({ alerts }: { alerts: Alert[] }) {
 
 function AlertItem({ alert }: { alert: Alert }) {
   const { t, language } = useMessages();
+  const labelOf = useSystemLabel();
   const title = titleOf(alert.problem, language);
   const meaning = translated(alert.problem.code, 'meaning', {}, language);
   const isOver = alert.state === 'resolved';
@@ -107,7 +108,7 @@ function AlertItem({ alert }: { alert: Alert }) {
         )}
       </div>
       <div className="where">
-        {alert.system && <Link href={to('hosts', alert.system)}>{alert.system}</Link>}
+        {alert.system && <Link href={to('hosts', alert.system)}>{labelOf(alert.system)}</Link>}
         <Time at={alert.since} />
         {!isOver && !alert.silencedBy && (
           <Opener label={t.alerts.silence} of={title} dialog={(onClose) => <SilenceAlert alert={alert} onClose={onClose} />} />
@@ -119,11 +120,12 @@ function AlertItem({ alert }: { alert: Alert }) {
 
 function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; isBest: boolean }) {
   const { t } = useMessages();
+  const labelOf = useSystemLabel();
   const uuid = remedy.volume ?? '';
   const volume = find(useStorage('volumes', alert.system).data, uuid);
   const snapshot = find(useStorage('snapshots', alert.system).data, uuid);
   const trashed = find(useStorage('trash', alert.system).data, uuid);
-  const name = remedy.policy ?? (remedy.volume === null ? alert.object || alert.system : ((volume ?? snapshot)?.name ?? trashed?.originalName ?? '…'));
+  const name = remedy.policy ?? (remedy.volume === null ? alert.object || labelOf(alert.system) : ((volume ?? snapshot)?.name ?? trashed?.originalName ?? '…'));
   const action = t.actions[remedy.action];
   const size = bytes(remedy.sizeBytes);
   const label = remedy.sizeBytes === null ? t.changes.of(action, name) : t.alerts.toSize(action, size);

@@ -9,6 +9,7 @@ import { Check } from '../components/dialog.tsx';
 import { Empty, Loaded, Page } from '../components/page.tsx';
 import { Fact, Facts, State } from '../components/widgets.tsx';
 import { useMessages } from '../messages/index.ts';
+import { useActorLabel } from '../session.tsx';
 
 const PAGE = 100;
 
@@ -82,12 +83,13 @@ function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
 
 function Record({ record }: { record: AuditRecord }) {
   const { t, language } = useMessages();
+  const actorLabel = useActorLabel();
   return (
     <li>
       <details>
         <summary>
           <time dateTime={record.at}>{moment(record.at, language)}</time>
-          <span className="actor">{record.actor}</span>
+          <span className="actor">{actorLabel(record.actor)}</span>
           <span>
             <strong>{actionName(record.verb, t)}</strong> {named(record.object)}
             {record.reason && <small lang="en">{record.reason}</small>}

@@ -1,7 +1,6 @@
 import { useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { Policy, Repository, Retention } from '../api/model.ts';
-import { change } from '../api/request.ts';
 import type { Closing } from '../components/dialog.tsx';
 import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { Empty, Loaded, Section } from '../components/page.tsx';
@@ -9,6 +8,7 @@ import { Fact, Facts, State, Tags, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useAddress, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
+import { editPolicy } from './policy-warnings.tsx';
 
 /** The state of backups on the overview and on a policy's page. Neither contacts a repository. */
 
@@ -107,7 +107,7 @@ function Names({ title, volumes }: { title: string; volumes: Covered[] }) {
 }
 
 async function save(policy: string, repository: string, backupRetention?: Partial<Retention>): Promise<void> {
-  await change('PATCH', to('policies', policy), { backups: [repository], backupRetention });
+  await editPolicy('PATCH', to('policies', policy), { backups: [repository], backupRetention });
   await refresh('/policies', '/configuration', '/repositories');
 }
 

@@ -11,7 +11,7 @@ import { State, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import type { Located } from '../storage.ts';
-import { pageOf, useStorage } from '../storage.ts';
+import { pageOf, useStorage, useSystemLabel } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AddRepository, BackUpNow, Forget, Prune, RemoveRepository, Restore, Verify } from './backup-actions.tsx';
 import { TaskLine } from './tasks.tsx';
@@ -80,11 +80,12 @@ function Summary({ backups, unreadable = 0 }: { backups: Backup[]; unreadable?: 
 /** Lists every volume, so that those without a backup stand out. */
 function Coverage({ histories }: { histories: History[] }) {
   const { t } = useMessages();
+  const labelOf = useSystemLabel();
   const volumes = useStorage('volumes');
   const of = (volume: Volume): Stored[] => histories.filter((history) => belongsTo(history, volume)).flat();
   const columns: Column<Located<Volume>>[] = [
     { key: 'name', title: t.name, show: ({ name }) => name, by: ({ name }) => name },
-    { key: 'system', title: t.hosts.one, show: ({ system }) => system, by: ({ system }) => system, isExtra: true },
+    { key: 'system', title: t.hosts.one, show: ({ system }) => labelOf(system), by: ({ system }) => labelOf(system), isExtra: true },
     {
       key: 'last',
       title: t.volumes.lastBackup,

@@ -4,7 +4,7 @@ import { useResource } from '../api/live.ts';
 import type { Alert, System, Thresholds } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
-import { zonesOf } from '../cluster.ts';
+import { withoutAlert, zonesOf } from '../cluster.ts';
 import { bytes, count, parseBytes } from '../format.ts';
 import { Action } from '../components/action.tsx';
 import type { Closing } from '../components/dialog.tsx';
@@ -95,11 +95,13 @@ function ClusterStatus({ system }: { system: string }) {
 }
 
 /** Shows alerts and the masters' current problems, which take several minutes to become alerts. */
-function Problems({ cluster: { problems, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
+function Problems({ cluster: { problems, alertCodes, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
   const { t, language } = useMessages();
-  const [first, ...others] = problems.length > 0 || health === 'ok' ? problems.map((each) => lineOf(each, language)) : [healthReason];
+  const isExplained = problems.length > 0 || health === 'ok' || statusOf(alerts) !== 'ok';
+  const [first, ...others] = isExplained ? withoutAlert(problems, alertCodes, alerts).map((each) => lineOf(each, language)) : [healthReason];
+  const isHealthy = problems.length === 0 && health === 'ok' && statusOf(alerts) === 'ok';
   return (
-    <Section title={first === undefined && statusOf(alerts) === 'ok' ? t.overview.health : t.overview.needs}>
+    <Section title={isHealthy ? t.overview.health : t.overview.needs}>
       {alerts.length > 0 && <Alerts alerts={alerts} />}
       {first !== undefined && (
         <div className="failure" role="status">
@@ -114,7 +116,7 @@ function Problems({ cluster: { problems, notes, health, healthReason, stale }, a
           {lineOf(note, language)}
         </p>
       ))}
-      {(stale || (first === undefined && statusOf(alerts) === 'ok')) && (
+      {(stale || isHealthy) && (
         <p className="calm">
           <State tone={stale ? 'warning' : 'good'}>{stale ? t.cluster.stale : t.overview.nothing}</State> {stale && t.cluster.staleAbout}
         </p>

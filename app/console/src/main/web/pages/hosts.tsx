@@ -27,7 +27,7 @@ export function Systems() {
   const systems = usePolled<System[]>('/systems');
   const columns: Column<System>[] = [
     { key: 'state', title: t.state, show: (each) => <SystemStatus system={each} />, by: byStatus },
-    { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
+    { key: 'name', title: t.name, show: (each) => each.address, by: (each) => each.address },
     { key: 'where', title: t.hosts.where, show: (each) => each.location, isExtra: true },
     { key: 'free', title: t.free, show: known((each) => bytes(each.freeBytes)), by: (each) => each.freeBytes, isNumber: true },
     { key: 'capacity', title: t.capacity, show: known((each) => bytes(each.sizeBytes)), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
@@ -63,7 +63,7 @@ export function UnreachableHosts() {
     .data?.filter(({ state }) => state !== 'ok')
     .map((system) => (
       <p key={system.name} className="calm">
-        <SystemStatus system={system} /> <Link href={to('hosts', system.name)}>{t.hosts.unanswered(system.name)}</Link>
+        <SystemStatus system={system} /> <Link href={to('hosts', system.name)}>{t.hosts.unanswered(system.address)}</Link>
       </p>
     ));
 }
@@ -73,7 +73,7 @@ export function HostPage({ name }: { name: string }) {
   const systems = useResource<System[]>('/systems');
   const system = systems.data?.find((each) => each.name === name);
   return (
-    <Page title={name} within={{ title: t.pages.hosts, href: '/hosts' }} about={system && <SystemStatus system={system} />}>
+    <Page title={system?.address ?? (systems.data ? name : '…')} within={{ title: t.pages.hosts, href: '/hosts' }} about={system && <SystemStatus system={system} />}>
       <Loaded of={systems}>{() => (system ? <Details system={system} /> : <Empty title={t.gone} />)}</Loaded>
     </Page>
   );
@@ -85,7 +85,7 @@ function Details({ system }: { system: System }) {
     <>
       {system.problem && (
         <div className="failure" role="alert">
-          <strong>{t.hosts.unanswered(system.name)}</strong>
+          <strong>{t.hosts.unanswered(system.address)}</strong>
           <p lang="en">{system.problem}</p>
         </div>
       )}

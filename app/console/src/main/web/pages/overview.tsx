@@ -10,7 +10,7 @@ import { SpaceSummary } from '../components/space.tsx';
 import { Command, State, TONES } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
-import { find, pageOf, useAddress, useStorage } from '../storage.ts';
+import { find, pageOf, useAddress, useStorage, useSystemLabel } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { Alerts } from './alerts.tsx';
 import { BackupOverview } from './backup-status.tsx';
@@ -58,6 +58,7 @@ const MANY = 6;
 
 function ProblemSummary({ overview: { problems, status } }: { overview: Overview }) {
   const { t, language } = useMessages();
+  const labelOf = useSystemLabel();
   const [isUnfolded, setUnfolded] = useState(false);
   const alerts = problems.flatMap(({ alert }) => alert ?? []);
   if (problems.length === 0) {
@@ -86,7 +87,7 @@ function ProblemSummary({ overview: { problems, status } }: { overview: Overview
                   {command && <Command text={command} />}
                 </div>
                 <div className="where">
-                  <Link href={to('hosts', system)}>{system}</Link>
+                  <Link href={to('hosts', system)}>{labelOf(system)}</Link>
                 </div>
               </li>
             ))}

@@ -22,6 +22,9 @@ import type { Located } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { PolicyBackups } from './backup-status.tsx';
+import { useAddress, useSystemLabel } from '../storage.ts';
+import { localized } from '../message-text.ts';
+import { PolicyWarnings, editPolicy } from './policy-warnings.tsx';
 
 export function PoliciesPage() {
   const { t } = useMessages();
@@ -161,6 +164,8 @@ interface Draft extends ClassicSettings {
 
 function Edited({ policy }: { policy: Policy }) {
   const { t } = useMessages();
+  const address = useAddress();
+  const labelOf = useSystemLabel();
   const { may } = useSession();
   const [edited, setEdited] = useState<Partial<Draft>>({});
   const draft: Draft = { ...policy, ...edited, retention: { ...policy.retention, ...edited.retention } };
@@ -178,11 +183,12 @@ function Edited({ policy }: { policy: Policy }) {
   };
   return (
     <>
+      <PolicyWarnings policy={policy.id} />
       {alerts.length > 0 && <Alerts alerts={alerts} />}
       <Section title={t.policies.covers}>
         <Facts>
           <Fact name={t.pages.volumes}>
-            {policy.volumes.length === 0 ? t.policies.coversNothing : <Tags of={policy.volumes} />}
+            {policy.volumes.length === 0 ? t.policies.coversNothing : <Tags of={policy.selected.map(({ system, name }) => address(system, name))} />}
           </Fact>
           <Fact name={t.policies.last}>
             <LastRun policy={policy} />
@@ -197,7 +203,7 @@ function Edited({ policy }: { policy: Policy }) {
               <ul>
                 {policy.copies.map((copy) => (
                   <li key={`${copy.system} ${copy.target}`}>
-                    {t.policies.copiedTo(copy.system, [copy.target, copy.pool].filter(Boolean).join(' / '))}{' '}
+                    {t.policies.copiedTo(labelOf(copy.system), [labelOf(copy.target), copy.pool].filter(Boolean).join(' / '))}{' '}
                     {copy.upTo ? <Time at={copy.upTo} /> : <span className="hint">{t.policies.copiedNothing}</span>}
                   </li>
                 ))}
@@ -322,7 +328,7 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
         {kept.map((snapshot) => (
           <li key={snapshot.at}>
             <strong>{clock(snapshot.at, language, zone)}</strong>{' '}
-            <span lang="en">{snapshot.reasons.join(t.marks.list)}</span>
+            {snapshot.messages.map((message) => localized(message, language).text).join(t.marks.list)}
             {snapshot.until && ` · ${t.policies.until(moment(snapshot.until, language, zone))}`}
           </li>
         ))}
@@ -382,13 +388,13 @@ export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<V
   const system = chosen ?? systems[0]?.name ?? '';
   const keep = typed ?? USUALLY_KEPT[schedule] ?? '7';
   const make = async (): Promise<void> => {
-    const { id } = await change<Policy>('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep), backups: backup === '' ? [] : [backup], ...classic });
+    const { id } = await editPolicy('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep), backups: backup === '' ? [] : [backup], ...classic });
     await refresh('/policies');
     go(to('policies', id));
   };
   return (
     <Dialog title={volume ? t.policies.createFor(volume.name) : t.policies.create} action={t.create} isReady={pattern !== '' && /^[1-9]\d*$/.test(keep)} onClose={onClose} onDo={make}>
-      {!volume && systems.length > 1 && <Choice label={t.hosts.one} value={system} onChange={setSystem} of={systems.map(({ name }) => [name, name])} />}
+      {!volume && systems.length > 1 && <Choice label={t.hosts.one} value={system} onChange={setSystem} of={systems.map(({ name, address }) => [name, address])} />}
       {!volume && <TextField label={t.pages.volumes} hint={t.policies.volumesHint} value={pattern} onChange={setPattern} />}
       <ScheduleField value={schedule} onChange={setSchedule} />
       <TextField label={t.policies.buckets.last} hint={t.policies.keepHint} value={keep} onChange={setKeep} />

@@ -7,6 +7,7 @@ import type { Tone } from '../components/widgets.tsx';
 import { State, Time } from '../components/widgets.tsx';
 import { StopTask, TaskProgress, hasDamage } from '../components/task.tsx';
 import { useMessages } from '../messages/index.ts';
+import { useActorLabel } from '../session.tsx';
 
 const STATES: Record<Task['state'], Tone> = {
   running: 'busy',
@@ -31,6 +32,7 @@ export function TasksPage() {
 
 export function TaskLine({ task }: { task: Task }) {
   const { t } = useMessages();
+  const actorLabel = useActorLabel();
   return (
     <li>
       {hasDamage(task) ? <State tone="critical">{t.backups.damaged}</State> : <State tone={STATES[task.state]}>{t.tasks.states[task.state]}</State>}
@@ -40,7 +42,7 @@ export function TaskLine({ task }: { task: Task }) {
       </div>
       <span>
         {task.state === 'running' && task.total > 0 && `${percent(task.done, task.total)} · `}
-        {task.by} · <Time at={task.endedAt ?? task.startedAt} />
+        {actorLabel(task.actor ?? task.by)} · <Time at={task.endedAt ?? task.startedAt} />
       </span>
       <StopTask task={task} />
     </li>

@@ -5,7 +5,7 @@ import { Empty, Line, Lines, Page } from '../components/page.tsx';
 import { PlanDialog } from '../components/plan-dialog.tsx';
 import { Time } from '../components/widgets.tsx';
 import type { Located } from '../storage.ts';
-import { at, useStorage } from '../storage.ts';
+import { at, useStorage, useSystemLabel } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 
 /** Lists the restorable deleted objects of all systems. */
@@ -24,10 +24,11 @@ export function TrashPage() {
 
 function Item({ item }: { item: Located<TrashItem> }) {
   const { t } = useMessages();
+  const labelOf = useSystemLabel();
   const path = at(item.system, 'trash', item.uuid);
   const dialog = (action: string) => ({ title: t.changes.of(action, item.originalName), action });
   return (
-    <Line title={item.originalName} about={[item.system, wouldFree(item, t)].filter(Boolean).join(' · ')}>
+    <Line title={item.originalName} about={[labelOf(item.system), wouldFree(item, t)].filter(Boolean).join(' · ')}>
       {item.until !== null && (
         <span>
           {t.trash.until} <Time at={item.until} />

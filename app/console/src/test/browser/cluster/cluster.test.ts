@@ -27,7 +27,7 @@ test('the page tells of a stopped datanode, and its button begins and ends maint
   const mode = async (): Promise<unknown> => (await api<Cluster>('GET', `/systems/${name}/cluster`)).nodes.find((each) => each.name === 'datanode-3')?.mode;
 
   await page.getByRole('link', { name: `Cluster: ${name}` }).click();
-  await page.getByText('datanode datanode-3 is down; start or remove the datanode').waitFor();
+  await page.getByText(`A cluster node is down: datanode-3 on ${name}`).first().waitFor();
   await node.getByText('Down', { exact: true }).waitFor();
   expect(await visit.barriers()).toEqual([]);
   if (pictures) {
@@ -140,7 +140,9 @@ test('a volume says what it costs, and its dialog what deleting it would free', 
 test('a viewer reads the masters in Chinese on a phone, and has no button', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'viewer', { ...PHONE, light: NIGHT.light }, 'zh-CN');
 
-  await visit.go(`/clusters/${name}`);
+  // As in the minutes before the alert fires.
+  await visit.page.route('**/api/v1/alerts', (route) => route.fulfill({ json: [] }));
+  await visit.page.goto(`/clusters/${name}`);
   await visit.page.getByText('数据节点 datanode-3 已宕机；请启动它，或将其移除').waitFor();
   expect(await visit.page.locator('main button:not(.command button, .io-period)').count()).toBe(0);
   expect(await visit.overhang()).toBe(0);
@@ -151,6 +153,9 @@ test('the overview tells of the stopped datanode, and usable space leaves it out
   const visit = await Visit.signedIn(browser, 'viewer', DESK);
   await visit.page.getByRole('region', { name: 'Action required' }).getByText('datanode-3').first().waitFor();
   await visit.go(`/clusters/${name}`);
+  const needs = visit.page.getByRole('region', { name: 'Action required' });
+  await needs.locator('.needs').getByText('datanode-3').first().waitFor();
+  expect(await needs.locator('.failure').getByText('datanode-3 is down').count(), 'the alert is not repeated').toBe(0);
   // Less if this machine's disk is smaller than a datanode's capacity.
   const size = /free of ([\d.]+) GiB/;
   expect(Number(size.exec(await visit.page.getByText(size).innerText())?.[1])).toBeLessThanOrEqual(25.6);

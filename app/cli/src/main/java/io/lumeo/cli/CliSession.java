@@ -71,7 +71,9 @@ public record CliSession(ProcessEnvironment environment, CliConsole console, Sto
     var lines =
         plans.stream()
             .filter(plan -> isEmpty || !plan.steps().isEmpty())
-            .flatMap(plan -> PlanFormatter.dryRun(plan, options.output().isDetailed()).stream())
+            .flatMap(plan ->
+                PlanFormatter.dryRun(plan, options.output().isDetailed(), printer.labels())
+                    .stream())
             .toList();
     printer.document(oneOrAll(plans), () -> lines.forEach(printer::line));
     return (isEmpty ? ExitCode.OK : ExitCode.WOULD_CHANGE).code();

@@ -1,5 +1,6 @@
 package io.lumeo.cli;
 
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.StopSignal;
@@ -79,5 +80,10 @@ class ConsoleInteraction implements UserInteraction {
             stop()::isRequested,
             session.environment().time());
     return transfer;
+  }
+
+  @Override
+  public void onOpen(SystemLabels systems) {
+    output.addLabels(systems);
   }
 }

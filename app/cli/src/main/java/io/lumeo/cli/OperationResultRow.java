@@ -21,7 +21,7 @@ public record OperationResultRow(
 
   public static final List<Column<OperationResultRow>> COLUMNS =
       List.of(
-          Column.text("SYSTEM", OperationResultRow::host),
+          Column.system("SYSTEM", OperationResultRow::host),
           Column.text("OBJECT", OperationResultRow::object),
           Column.text("RESULT", OperationResultRow::result),
           Column.text("MESSAGE", OperationResultRow::message),

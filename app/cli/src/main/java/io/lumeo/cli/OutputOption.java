@@ -1,5 +1,6 @@
 package io.lumeo.cli;
 
+import io.lumeo.problem.SystemLabels;
 import picocli.CommandLine.Option;
 
 /// The output format option of commands that print results.
@@ -11,12 +12,19 @@ public final class OutputOption {
       defaultValue = "table")
   private OutputFormat format = OutputFormat.TABLE;
 
+  private SystemLabels labels = SystemLabels.NONE;
+
   /// Called by picocli.
   public OutputOption() {}
 
   /// Returns a printer for this format.
   public ResultPrinter to(CliConsole console) {
-    return new ResultPrinter(console.out(), format);
+    return new ResultPrinter(console.out(), format, () -> labels);
+  }
+
+  /// Makes tables and plans show these systems by their labels.
+  public void addLabels(SystemLabels more) {
+    labels = labels.plus(more);
   }
 
   /// Whether the details that `table` leaves out are wanted too.

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.agent.change.ChangeResult;
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -19,9 +20,9 @@ public final class PlanFormatter {
   private PlanFormatter() {}
 
   /// Formats a dry run: one line for a single-step plan, otherwise the full plan.
-  static List<String> dryRun(PlanView plan, boolean detailed) {
+  static List<String> dryRun(PlanView plan, boolean detailed, SystemLabels labels) {
     if (detailed || plan.steps().size() != 1) {
-      return lines(plan);
+      return lines(plan, labels);
     }
     return Stream.concat(
             Stream.of("would " + plan.steps().getFirst().title()), warnings(plan.warnings()))
@@ -74,12 +75,12 @@ public final class PlanFormatter {
   }
 
   /// Formats a plan in full.
-  public static List<String> lines(PlanView plan) {
+  public static List<String> lines(PlanView plan, SystemLabels labels) {
     var lines = new ArrayList<String>();
     if (plan.steps().isEmpty()) {
       return nothingToDo(plan.notes());
     }
-    lines.add("plan %s for %s".formatted(plan.id(), plan.host()));
+    lines.add("plan %s for %s".formatted(plan.id(), labels.of(plan.host())));
     section(lines, "preconditions", plan.preconditions());
     lines.add("steps:");
     for (int i = 0; i < plan.steps().size(); i++) {

@@ -3,6 +3,7 @@ package io.lumeo.cli;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.YamlWriter;
+import io.lumeo.problem.SystemLabels;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -28,9 +30,17 @@ public final class ResultPrinter {
 
   private final PrintWriter out;
   private final OutputFormat format;
+  private final Supplier<SystemLabels> labels;
   private boolean hasCsvHeader;
 
+  /// Shows systems by their stored names.
   public ResultPrinter(PrintWriter out, OutputFormat format) {
+    this(out, format, () -> SystemLabels.NONE);
+  }
+
+  /// @param labels of the systems that the command has opened so far
+  ResultPrinter(PrintWriter out, OutputFormat format, Supplier<SystemLabels> labels) {
+    this.labels = labels;
     this.out = out;
     this.format = format;
   }
@@ -46,6 +56,11 @@ public final class ResultPrinter {
       return new Column<>(title, false, false, value);
     }
 
+    /// A column of systems, or of addresses that begin with one. A table shows their labels.
+    public static <T> Column<T> system(String title, Function<T, String> value) {
+      return text(title, item -> new SystemCell(value.apply(item)));
+    }
+
     /// A right-aligned column.
     public static <T> Column<T> number(String title, Function<T, @Nullable Object> value) {
       return new Column<>(title, true, false, value);
@@ -55,6 +70,13 @@ public final class ResultPrinter {
     public Column<T> ifWide() {
       return new Column<>(title, right, true, value);
     }
+  }
+
+  private record SystemCell(String address) {}
+
+  /// Returns the labels by which text for people names systems. Structured output has their names.
+  public SystemLabels labels() {
+    return labels.get();
   }
 
   /// Prints a list, with one line for each item under a heading.
@@ -71,7 +93,7 @@ public final class ResultPrinter {
     var cells = new ArrayList<Cells>();
     int width = 0;
     for (var column : columns) {
-      cells.add(new Cells(column, items));
+      cells.add(new Cells(column, items, labels()));
       width += cells.getLast().width + GAP;
     }
     var blank = " ".repeat(width).toCharArray();
@@ -100,14 +122,15 @@ public final class ResultPrinter {
     final boolean right;
     int width;
 
-    <T> Cells(Column<T> column, List<T> items) {
+    <T> Cells(Column<T> column, List<T> items, SystemLabels labels) {
       right = column.right();
       texts = new String[items.size() + 1];
       texts[0] = column.title();
       width = column.title().length();
       int row = 1;
       for (var item : items) {
-        put(row++, column.value().apply(item));
+        var value = column.value().apply(item);
+        put(row++, value instanceof SystemCell(var address) ? labels.inAddress(address) : value);
       }
     }
 

@@ -35,18 +35,26 @@ public final class AccountApiModels {
     }
   }
 
+  /// A user of the server's machine.
+  ///
+  /// @param actor the name in the audit log, such as `uid:0`
+  /// @param name the login name
+  public record LocalUserView(String actor, String name) {}
+
   /// The current session.
   ///
   /// @param csrf the `X-CSRF-Token` value that changes require; empty for token authentication
   /// @param instance identifies the server process
   /// @param expiresAt when the session expires; null for token authentication
+  /// @param owner the user who runs the server, and whom the name `owner` stands for
   public record SessionView(
       String user,
       UserRole role,
       String csrf,
       String version,
       String instance,
-      @Nullable Instant expiresAt) {}
+      @Nullable Instant expiresAt,
+      LocalUserView owner) {}
 
   /// The response to a logout.
   ///

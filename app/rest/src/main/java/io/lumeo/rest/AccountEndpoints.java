@@ -16,6 +16,7 @@ import io.lumeo.http.RequestContext;
 import io.lumeo.http.TokenScope;
 import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.rest.AccountApiModels.LocalUserView;
 import io.lumeo.rest.AccountApiModels.LoginRequest;
 import io.lumeo.rest.AccountApiModels.LogoutResponse;
 import io.lumeo.rest.AccountApiModels.OidcLoginRedirect;
@@ -27,6 +28,7 @@ import io.lumeo.rest.AccountApiModels.TokenView;
 import io.lumeo.rest.AccountApiModels.UserRequest;
 import io.lumeo.rest.AccountApiModels.UserUpdateRequest;
 import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
+import io.lumeo.service.environment.LocalUser;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -136,12 +138,23 @@ record AccountEndpoints(
     return ApiResponse.ok(
         session.isPresent()
             ? view(session.get())
-            : new SessionView(caller.name(), caller.role(), "", version, instance, null));
+            : new SessionView(caller.name(), caller.role(), "", version, instance, null, owner()));
   }
 
   private SessionView view(UserSession session) {
     return new SessionView(
-        session.user(), session.role(), session.csrf(), version, instance, session.expiresAt());
+        session.user(),
+        session.role(),
+        session.csrf(),
+        version,
+        instance,
+        session.expiresAt(),
+        owner());
+  }
+
+  private static LocalUserView owner() {
+    var user = LocalUser.current();
+    return new LocalUserView(user.actor(), user.name());
   }
 
   private ApiResponse logIn(RequestContext call) throws IOException {

@@ -152,7 +152,7 @@ final class RequestAuditTracker {
   /// Attributes a login to the user, who was anonymous until then.
   private CallerIdentity actor(@Nullable String user) {
     return caller.via() == CallerIdentity.AuthMethod.ANONYMOUS && user != null
-        ? new CallerIdentity(user, caller.role(), caller.via(), caller.from())
+        ? new CallerIdentity(user, caller.role(), CallerIdentity.AuthMethod.SESSION, caller.from())
         : caller;
   }
 

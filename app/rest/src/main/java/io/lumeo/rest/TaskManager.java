@@ -147,6 +147,7 @@ public final class TaskManager implements AutoCloseable {
             now(),
             null,
             by.name(),
+            AuditActors.of(by),
             null,
             null,
             null,

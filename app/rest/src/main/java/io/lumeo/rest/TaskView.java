@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param object the target, such as `volumes/db`
 /// @param done progress toward `total`, in task-specific units; both are 0 if unknown
 /// @param by the user who started the task
+/// @param actor the same user as the audit log names them; null in a task of release 0.3.0
 /// @param plan the ID of its plan, which is resumed or rolled back after a crash; or null
 /// @param problem the error, or null
 /// @param result the response body of the request, or null
@@ -28,6 +29,7 @@ public record TaskView(
     Instant startedAt,
     @Nullable Instant endedAt,
     String by,
+    @Nullable String actor,
     @Nullable String plan,
     @Nullable ErrorResponse problem,
     @Nullable Object result,

@@ -23,6 +23,7 @@ class TaskViewTest {
             null,
             null,
             null,
+            null,
             "retrying");
 
     assertThat(task.withProgress(1, 3).waiting()).isEqualTo("retrying");

@@ -6,9 +6,9 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.CallerIdentity;
+import io.lumeo.rest.AuditActors;
 import io.lumeo.rest.RequestAuditEvent;
 import io.lumeo.rest.RequestAuditor;
-import io.lumeo.rest.operations.HttpUserInteraction;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -90,7 +90,7 @@ final class HttpAuditLogWriter implements RequestAuditor {
       CallerIdentity caller, String verb, List<String> targets) throws IOException {
     requireUnderRate(caller); // again: many may have been admitted before the first one failed
     var intent =
-        AuditEntry.of(HttpUserInteraction.actor(caller), caller.from(), verb, AuditResult.DONE, "")
+        AuditEntry.of(AuditActors.of(caller), caller.from(), verb, AuditResult.DONE, "")
             .withTargets(bounded(targets), "");
     try {
       var pending = PendingAuditedChange.begin(audit, intent);
@@ -136,13 +136,12 @@ final class HttpAuditLogWriter implements RequestAuditor {
   }
 
   private FailedRequestRateLimiter refusalsOf(CallerIdentity caller) {
-    return refusals.computeIfAbsent(
-        HttpUserInteraction.actor(caller), _ -> new FailedRequestRateLimiter());
+    return refusals.computeIfAbsent(AuditActors.of(caller), _ -> new FailedRequestRateLimiter());
   }
 
   private static AuditEntry entry(RequestAuditEvent event, String remark) {
     return AuditEntry.of(
-            HttpUserInteraction.actor(event.caller()),
+            AuditActors.of(event.caller()),
             event.caller().from(),
             event.verb(),
             result(event.outcome()),

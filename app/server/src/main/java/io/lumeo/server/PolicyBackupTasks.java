@@ -78,6 +78,7 @@ record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
         timeOf(first),
         null,
         entry.actor(),
+        entry.actor(),
         null,
         null,
         null,

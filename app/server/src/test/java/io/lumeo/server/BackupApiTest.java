@@ -39,7 +39,7 @@ class BackupApiTest {
   }
 
   @Test
-  void addingARepositoryInThePoolsDirectoryReturnsAWarning() throws Exception {
+  void addingARepositoryInThePoolsDirectoryOrUsingItInAPolicyReturnsAWarning() throws Exception {
     var request =
         Map.of(
             "name",
@@ -51,6 +51,13 @@ class BackupApiTest {
 
     assertThat(server.own("POST", REPOSITORIES, Json.writeString(request)).field("warning"))
         .contains("is in the pool's directory");
+
+    var policy =
+        Map.of("volumes", List.of("vol0"), "schedule", "@weekly", "backups", List.of("inside"));
+    assertThat(server.own("POST", "/api/v1/policies", Json.writeString(policy)).body())
+        .contains("is in the pool's directory");
+    assertThat(server.own("PATCH", "/api/v1/policies/vol0", "{\"keep\": 3}").body())
+        .contains("\"warnings\":[]");
   }
 
   @Test

@@ -369,7 +369,7 @@ class OperationsApiTest {
     var page = send("GET", "/reports/" + made.get("id"), "");
     assertThat(page.statusCode()).isEqualTo(200);
     assertThat(page.headers().firstValue("Content-Type")).contains("text/html; charset=utf-8");
-    assertThat(page.body()).contains("<html", "local").doesNotContain("<script");
+    assertThat(page.body()).contains("<html", directory.toString()).doesNotContain("<script");
     assertThat(send("GET", "/reports/" + encoded("../state.db"), "").statusCode()).isEqualTo(404);
   }
 

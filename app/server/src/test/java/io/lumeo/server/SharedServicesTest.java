@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The CLI and the REST API see the same state.
 class SharedServicesTest {
+
+  private static final String STORED_NAME = "\\blocal\\b";
+
   @TempDir Path directory;
 
   @Test
@@ -58,6 +62,41 @@ class SharedServicesTest {
           .contains("\"isConfigured\":false");
       assertThat(server.own("DELETE", path, "").status()).isEqualTo(204);
       assertThat(server.own("GET", "/api/v1/silences", "").body()).isEqualTo("[]");
+    }
+  }
+
+  @Test
+  void peopleSeeTheServedPoolByItsDirectoryAndProgramsByItsName() throws Exception {
+    try (var server = new ServerFixture(directory)) {
+      var alert = server.awaitAlert();
+      assertThat(alert.get("system")).isEqualTo("local");
+      assertThat(alert.get("summary")).asString().contains(" on " + directory);
+      var doctor = "doctor --dir %s --config %1$s/lumeo.yaml".formatted(directory);
+      assertThat(alert.get("next")).asString().contains(doctor);
+      assertThat(LumeoInProcess.run(doctor, directory).output()).contains(" on " + directory);
+      lumeo("policy add vol0 --daily --name p");
+
+      for (var command :
+          List.of(
+              "policy run p",
+              "policy show p",
+              "policy explain",
+              "alerts list",
+              "doctor",
+              "doctor --nagios",
+              "forecast",
+              "auto-extend explain",
+              "report",
+              "volume create new 1M --dry-run -o wide")) {
+        assertThat(LumeoInProcess.run(command + " --dir DIR", directory).output())
+            .as(command)
+            .contains(directory.toString())
+            .doesNotContainPattern(STORED_NAME);
+      }
+      for (var command : List.of("policy list", "audit list", "system show", "pool list")) {
+        assertThat(lumeo(command)).as(command).doesNotContainPattern(STORED_NAME);
+      }
+      assertThat(lumeo("policy explain -o json")).contains("\"host\" : \"local\"");
     }
   }
 

@@ -66,7 +66,12 @@ public final class MessageCatalog {
     return PLACEHOLDER
         .matcher(template)
         .replaceAll(match -> {
-          var value = arguments.get(match.group(1).toLowerCase(Locale.ROOT));
+          var name = match.group(1).toLowerCase(Locale.ROOT);
+          var value =
+              arguments.get(
+                  name.equals("host") && arguments.containsKey(SystemLabels.ARGUMENT)
+                      ? SystemLabels.ARGUMENT
+                      : name);
           return Matcher.quoteReplacement(
               value == null ? match.group() : inflect(value, match.group(1), match.group(2)));
         });

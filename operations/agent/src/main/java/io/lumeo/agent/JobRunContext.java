@@ -7,6 +7,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.JobSchedule;
 import io.lumeo.policies.ScheduledRunPlanner;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
@@ -95,6 +96,11 @@ public record JobRunContext(
 
   /// Records that a rule rejected an action.
   public JobActionResult refuse(AuditIntent intent, String reason) throws IOException {
+    return state.changes().refuse(intent, reason);
+  }
+
+  /// Records a refusal whose reason the console translates.
+  public JobActionResult refuse(AuditIntent intent, Message reason) throws IOException {
     return state.changes().refuse(intent, reason);
   }
 

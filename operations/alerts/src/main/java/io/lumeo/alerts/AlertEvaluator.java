@@ -153,7 +153,9 @@ public final class AlertEvaluator {
     return new AlertDetails(
         alert,
         AlertText.displayed(
-                Objects.requireNonNull(rules.get(alert.rule())), alert, settings.shellOf(alert))
+                Objects.requireNonNull(rules.get(alert.rule())),
+                settings.labeled(alert),
+                settings.shellOf(alert))
             .withSeverity(summary.severity()),
         summary.status(),
         notice.text(),
@@ -446,7 +448,7 @@ public final class AlertEvaluator {
     var text =
         rule == null
             ? AlertText.retired(alert)
-            : AlertText.of(rule, alert, settings.shellOf(alert), now);
+            : AlertText.of(rule, settings.labeled(alert), settings.shellOf(alert), now);
     var begun = alert.firings().isEmpty() ? alert.changedAt() : alert.firings().getLast();
     var ended = kind == AlertNotification.Kind.RESOLVED ? alert.changedAt() : null;
     return new AlertNotification(kind, alert, severity, text, begun, ended);

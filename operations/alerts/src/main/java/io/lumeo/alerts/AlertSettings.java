@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.storage.health.HostShell;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param repeatAfter the repeat interval for a firing alert, at least a minute
 /// @param groupFor the minimum interval between messages, at least 0; critical alerts do not wait
 /// @param shells the shell of each host by name; other hosts use the local shell
+/// @param labels the names of the hosts in the texts of alerts
 @RecordBuilder
 public record AlertSettings(
     List<AlertRule> rules,
@@ -21,7 +23,8 @@ public record AlertSettings(
     Routes routes,
     Duration repeatAfter,
     Duration groupFor,
-    Map<String, HostShell> shells)
+    Map<String, HostShell> shells,
+    SystemLabels labels)
     implements AlertSettingsRecordBuilder.With {
 
   /// For hosts whose tools are run on this machine.
@@ -31,7 +34,7 @@ public record AlertSettings(
       Routes routes,
       Duration repeatAfter,
       Duration groupFor) {
-    this(rules, silences, routes, repeatAfter, groupFor, Map.of());
+    this(rules, silences, routes, repeatAfter, groupFor, Map.of(), SystemLabels.NONE);
   }
 
   /// Maps alert rules to channel names.
@@ -79,6 +82,11 @@ public record AlertSettings(
   /// How the tools of an alert's host are run.
   HostShell shellOf(Alert alert) {
     return shells.getOrDefault(alert.system(), HostShell.LOCAL);
+  }
+
+  /// Returns a copy of an alert for display. It has another fingerprint, so it must not be stored.
+  Alert labeled(Alert alert) {
+    return alert.withProblem(labels.applyTo(alert.problem()));
   }
 
   /// Returns a copy with additional silences.

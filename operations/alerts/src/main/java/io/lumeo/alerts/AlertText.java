@@ -6,7 +6,9 @@ import static java.time.temporal.ChronoUnit.MINUTES;
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.Remedy;
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.storage.health.HostShell;
+import io.lumeo.storage.naming.StorageAddress;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -58,11 +60,22 @@ public record AlertText(String title, String meaning, List<String> next) {
                 step.mapArguments(template ->
                     step.action().isBuiltIn()
                         ? fill(template, alert, UnaryOperator.identity())
-                        : shell.wrap(fill(template, alert, label -> shellQuote(label)))));
+                        : shell.wrap(fill(template, alert, label -> shellQuote(label)))))
+            .map(step -> byDirectory(step, alert));
     return alert
         .problem()
         .withArguments(arguments)
         .withRemedies(Stream.concat(alert.remedies().stream(), steps).toList());
+  }
+
+  /// Makes a command select a system by its directory, if that is how the title names it.
+  private static Remedy byDirectory(Remedy step, Alert alert) {
+    var label = alert.problem().argument(SystemLabels.ARGUMENT);
+    return step.argument("host").isEmpty() || StorageAddress.directoryOf(label).isEmpty()
+        ? step
+        : step.withArgument("host", "")
+            .withOptions(
+                Stream.concat(Stream.of("--dir", label), step.options().stream()).toList());
   }
 
   private static String fill(String template, Alert alert, UnaryOperator<String> escape) {

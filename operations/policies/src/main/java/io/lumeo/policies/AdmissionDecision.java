@@ -1,5 +1,6 @@
 package io.lumeo.policies;
 
+import io.lumeo.problem.Message;
 import java.util.List;
 
 /// The result of an admission check before a snapshot or volume is created.
@@ -12,12 +13,12 @@ public sealed interface AdmissionDecision {
   ///
   /// @param reason one sentence with figures
   /// @param suggestions suggested fixes, one sentence each
-  record Refused(String reason, List<String> suggestions) implements AdmissionDecision {
+  record Refused(Message reason, List<Message> suggestions) implements AdmissionDecision {
     public Refused {
       suggestions = List.copyOf(suggestions);
     }
   }
 
   /// Delete this snapshot, read the free space, and ask again.
-  record DeleteFirst(RetentionCandidate snapshot, String reason) implements AdmissionDecision {}
+  record DeleteFirst(RetentionCandidate snapshot, Message reason) implements AdmissionDecision {}
 }

@@ -1,23 +1,23 @@
 package io.lumeo.policies;
 
+import io.lumeo.problem.Message;
 import java.time.ZonedDateTime;
 import java.time.temporal.IsoFields;
 
 /// A calendar period for retention; one snapshot is kept per period.
 public enum RetentionCalendarPeriod {
-  HOUR("hour", "hourly"),
-  DAY("day", "daily"),
+  HOUR("hourly"),
+  DAY("daily"),
   /// An ISO week: it begins on Monday and belongs to the year of its Thursday.
-  WEEK("week", "weekly"),
-  MONTH("month", "monthly"),
-  QUARTER("quarter", "quarterly"),
-  YEAR("year", "yearly");
+  WEEK("weekly"),
+  MONTH("monthly"),
+  QUARTER("quarterly"),
+  YEAR("yearly");
 
-  private final String title;
   private final String configKey;
 
-  RetentionCalendarPeriod(String title, String configKey) {
-    this.title = title;
+  RetentionCalendarPeriod(String configKey) {
+
     this.configKey = configKey;
   }
 
@@ -41,7 +41,7 @@ public enum RetentionCalendarPeriod {
   }
 
   /// The bucket's name: `day 2026-03-29`, `week 2026-W13`, `hour 2026-10-25T02+01:00`.
-  String label(ZonedDateTime time) {
+  Message label(ZonedDateTime time) {
     var name =
         switch (this) {
           case HOUR -> time.toLocalDate() + "T" + twoDigits(time.getHour()) + time.getOffset();
@@ -54,7 +54,26 @@ public enum RetentionCalendarPeriod {
           case QUARTER -> time.getYear() + "-Q" + time.get(IsoFields.QUARTER_OF_YEAR);
           case YEAR -> String.valueOf(time.getYear());
         };
-    return title + " " + name;
+    return switch (this) {
+      case HOUR -> Message.of("hour %s", name);
+      case DAY -> Message.of("day %s", name);
+      case WEEK -> Message.of("week %s", name);
+      case MONTH -> Message.of("month %s", name);
+      case QUARTER -> Message.of("quarter %s", name);
+      case YEAR -> Message.of("year %s", name);
+    };
+  }
+
+  /// The [#configKey] as a word in a sentence.
+  Message frequency() {
+    return switch (this) {
+      case HOUR -> Message.of("hourly");
+      case DAY -> Message.of("daily");
+      case WEEK -> Message.of("weekly");
+      case MONTH -> Message.of("monthly");
+      case QUARTER -> Message.of("quarterly");
+      case YEAR -> Message.of("yearly");
+    };
   }
 
   private static String twoDigits(int number) {

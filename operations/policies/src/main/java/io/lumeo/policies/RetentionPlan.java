@@ -1,6 +1,8 @@
 package io.lumeo.policies;
 
+import io.lumeo.problem.Message;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// The snapshots to keep and to delete, with reasons. A dry run shows the plan and a run executes
 /// it.
@@ -16,11 +18,22 @@ public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
 
   /// The verdict on one snapshot.
   ///
-  /// @param reasons at least one, each a sentence without its full stop
-  public record Verdict(RetentionCandidate snapshot, boolean keep, List<String> reasons) {
-
+  /// @param grounds at least one. They are formatted on demand, because a preview needs half a
+  ///   million verdicts and shows few
+  public record Verdict(
+      RetentionCandidate snapshot, boolean keep, List<Supplier<Message>> grounds) {
     public Verdict {
-      reasons = List.copyOf(reasons);
+      grounds = List.copyOf(grounds);
+    }
+
+    /// Returns the reasons, each a sentence without its full stop.
+    public List<Message> messages() {
+      return grounds.stream().map(Supplier::get).toList();
+    }
+
+    /// Returns the English texts of the [#messages].
+    public List<String> reasons() {
+      return Message.texts(messages());
     }
   }
 

@@ -2,6 +2,7 @@ package io.lumeo.policies;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.policies.RetentionPlan.Verdict;
+import io.lumeo.problem.Message;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which snapshots are kept. Run, dry run, explanation and report all use [#plan], so they
@@ -100,7 +102,7 @@ public final class RetentionPlanner {
 
   /// Returns why no more snapshots of `volume` may be created, or null. Without a limit, failing
   /// deletions would fill the pool. Invalid snapshots do not count.
-  public static @Nullable String reasonToStop(
+  public static @Nullable Message reasonToStop(
       Collection<RetentionCandidate> snapshots, RetentionPolicy policy, String volume) {
     var count =
         snapshots.stream()
@@ -110,9 +112,9 @@ public final class RetentionPlanner {
             .count();
     return count < policy.limit()
         ? null
-        : ("policy %s has %d snapshots of volume %s and its limit is %d; find out why"
-                + " they are not deleted, or raise retention.limit")
-            .formatted(policy.id(), count, volume, policy.limit());
+        : Message.of(
+            "policy %s has %d snapshots of volume %s and its limit is %d; find out why they are not deleted, or raise retention.limit",
+            policy.id(), count, volume, policy.limit());
   }
 
   /// The retention pass over one volume's snapshots.
@@ -131,8 +133,8 @@ public final class RetentionPlanner {
     /// Those the rules choose from, newest first, with their time in the policy's zone.
     private final List<Candidate> candidates = new ArrayList<>();
 
-    private final Map<String, List<String>> reasonsToKeep = new HashMap<>();
-    private final Map<String, List<String>> reasonsToDelete = new HashMap<>();
+    private final Map<String, List<Supplier<Message>>> reasonsToKeep = new HashMap<>();
+    private final Map<String, List<Supplier<Message>>> reasonsToDelete = new HashMap<>();
 
     private record Candidate(RetentionCandidate snapshot, ZonedDateTime time) {}
 
@@ -245,10 +247,12 @@ public final class RetentionPlanner {
       for (var i = 0; i < candidates.size(); i++) {
         var snapshot = candidates.get(i).snapshot();
         if (i < policy.last()) {
+          int number = i + 1;
           keep(
-              snapshot, "one of the last %d snapshots (number %d)".formatted(policy.last(), i + 1));
+              snapshot,
+              () -> Message.of("one of the last %d snapshots (number %d)", policy.last(), number));
         } else if (policy.last() > 0) {
-          drop(snapshot, "not among the last %d".formatted(policy.last()));
+          drop(snapshot, () -> Message.of("not among the last %d", policy.last()));
         }
       }
     }
@@ -278,27 +282,31 @@ public final class RetentionPlanner {
       for (var candidate : inOrder) {
         var key = bucket.key(candidate.time());
         var rank = wanted.get(key);
-        var label = bucket.label(candidate.time());
-        var which = oldest ? "oldest" : "newest";
+        var time = candidate.time();
         if (rank == null) {
           drop(
               candidate.snapshot(),
-              label + " is past the " + count + " " + bucket.configKey() + " that are kept");
+              () ->
+                  Message.of(
+                      "%s is past the %d %s that are kept",
+                      bucket.label(time), count, bucket.frequency()));
         } else if (taken.add(key)) {
           keep(
               candidate.snapshot(),
-              which
-                  + " of "
-                  + label
-                  + " ("
-                  + rank
-                  + " of "
-                  + count
-                  + " "
-                  + bucket.configKey()
-                  + ")");
+              () ->
+                  Message.of(
+                      oldest ? "oldest of %s (%d of %d %s)" : "newest of %s (%d of %d %s)",
+                      bucket.label(time),
+                      rank,
+                      count,
+                      bucket.frequency()));
         } else {
-          drop(candidate.snapshot(), "not the " + which + " of " + label);
+          drop(
+              candidate.snapshot(),
+              () ->
+                  Message.of(
+                      oldest ? "not the oldest of %s" : "not the newest of %s",
+                      bucket.label(time)));
         }
       }
     }
@@ -339,7 +347,7 @@ public final class RetentionPlanner {
           return;
         }
         if (!isKept(candidate.snapshot())) {
-          keep(candidate.snapshot(), "at least %d are kept".formatted(policy.minimum()));
+          keep(candidate.snapshot(), () -> Message.of("at least %d are kept", policy.minimum()));
           kept++;
         }
       }
@@ -379,11 +387,20 @@ public final class RetentionPlanner {
       return reasonsToKeep.containsKey(snapshot.uuid());
     }
 
+    /// Keeps a snapshot for a reason that the console does not show, and so does not translate.
     private void keep(RetentionCandidate snapshot, String reason) {
+      keep(snapshot, () -> Message.verbatim(reason));
+    }
+
+    private void keep(RetentionCandidate snapshot, Supplier<Message> reason) {
       reasonsToKeep.computeIfAbsent(snapshot.uuid(), uuid -> new ArrayList<>(2)).add(reason);
     }
 
     private void drop(RetentionCandidate snapshot, String reason) {
+      drop(snapshot, () -> Message.verbatim(reason));
+    }
+
+    private void drop(RetentionCandidate snapshot, Supplier<Message> reason) {
       reasonsToDelete.computeIfAbsent(snapshot.uuid(), uuid -> new ArrayList<>(4)).add(reason);
     }
 

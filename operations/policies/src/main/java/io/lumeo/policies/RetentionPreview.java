@@ -1,5 +1,6 @@
 package io.lumeo.policies;
 
+import io.lumeo.problem.Message;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -7,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +44,12 @@ public record RetentionPreview(List<Day> days, @Nullable Instant truncatedAt) {
   ///
   /// @param until its deletion time, or null if beyond the simulation
   /// @param reasons the last reasons for keeping it
-  public record Snapshot(Instant at, @Nullable Instant until, List<String> reasons) {
+  /// @param messages the reasons with their templates, for translation
+  public record Snapshot(
+      Instant at, @Nullable Instant until, List<String> reasons, List<Message> messages) {
     public Snapshot {
       reasons = List.copyOf(reasons);
+      messages = List.copyOf(messages);
     }
   }
 
@@ -75,7 +80,10 @@ public record RetentionPreview(List<Day> days, @Nullable Instant truncatedAt) {
     private final RetentionPolicy policy;
     private final List<RetentionCandidate> existing = new ArrayList<>();
     private final Map<String, Snapshot> wanted = new TreeMap<>();
-    private final Map<String, Snapshot> open = new HashMap<>();
+
+    /// The last verdict on each shown snapshot that still exists.
+    private final Map<String, RetentionPlan.Verdict> open = new HashMap<>();
+
     private int verdicts;
 
     Simulation(RetentionPolicy policy) {
@@ -85,9 +93,10 @@ public record RetentionPreview(List<Day> days, @Nullable Instant truncatedAt) {
     /// @param isShown whether the calendar has this day
     void run(Instant at, boolean isShown) {
       var name = at.toString();
-      existing.add(RetentionCandidate.planned(name, "volume", at, policy.id()));
+      var planned = RetentionCandidate.planned(name, "volume", at, policy.id());
+      existing.add(planned);
       if (isShown) {
-        open.put(name, new Snapshot(at, null, List.of()));
+        open.put(name, new RetentionPlan.Verdict(planned, true, List.of()));
       }
       verdicts += existing.size();
       for (var verdict : RetentionPlanner.plan(existing, policy, at).verdicts()) {
@@ -97,12 +106,21 @@ public record RetentionPreview(List<Day> days, @Nullable Instant truncatedAt) {
           existing.remove(snapshot);
         }
         if (shown != null && verdict.keep()) {
-          open.put(snapshot.name(), new Snapshot(shown.at(), null, verdict.reasons()));
+          open.put(snapshot.name(), verdict);
         } else if (shown != null) {
           open.remove(snapshot.name());
-          wanted.put(snapshot.name(), new Snapshot(shown.at(), at, shown.reasons()));
+          wanted.put(snapshot.name(), describe(shown, at));
         }
       }
+    }
+
+    private static Snapshot describe(RetentionPlan.Verdict last, @Nullable Instant until) {
+      var messages = last.messages();
+      return new Snapshot(
+          Objects.requireNonNull(last.snapshot().createdAt()),
+          until,
+          Message.texts(messages),
+          messages);
     }
 
     /// Whether nothing that is shown can still be deleted.
@@ -111,7 +129,7 @@ public record RetentionPreview(List<Day> days, @Nullable Instant truncatedAt) {
     }
 
     List<Day> days(JobSchedule timetable) {
-      wanted.putAll(open);
+      open.forEach((name, last) -> wanted.put(name, describe(last, null)));
       var days = new TreeMap<LocalDate, List<Snapshot>>();
       wanted
           .values()

@@ -4,6 +4,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.policies.AdmissionDecision.Admitted;
 import io.lumeo.policies.AdmissionDecision.DeleteFirst;
 import io.lumeo.policies.AdmissionDecision.Refused;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
@@ -25,9 +26,8 @@ public final class SnapshotAdmissionChecker {
   public static AdmissionDecision checkThin(Pool pool) {
     if (blocksChanges(pool.health())) {
       return new Refused(
-          "cannot create a snapshot in %s: %s"
-              .formatted(HumanFormat.pool(pool.name()), pool.health().reason()),
-          List.of("set the pool to read-write first"));
+          Message.of("cannot create a snapshot in %s: %s", nameOf(pool), pool.health().reason()),
+          List.of(Message.of("set the pool to read-write first")));
     }
     var limits = pool.traits().snapshotLimits();
     if (limits == null) {
@@ -35,26 +35,26 @@ public final class SnapshotAdmissionChecker {
     }
     var threshold = thresholdPercent(pool);
     if (isDataOverThreshold(pool)) {
-      return overThreshold("data", pool, pool.data(), threshold, limits.enforcer());
+      return overThreshold(Message.of("data"), pool, pool.data(), threshold, limits.enforcer());
     }
     var metadata = pool.metadata();
     if (metadata == null) {
       return new Admitted();
     }
     if (isOver(metadata, threshold)) {
-      return overThreshold("metadata", pool, metadata, threshold, limits.enforcer());
+      return overThreshold(Message.of("metadata"), pool, metadata, threshold, limits.enforcer());
     }
     var share = ByteMath.percent(metadata.sizeBytes(), limits.metadataFreePercent());
     var needed = Math.min(limits.metadataFreeBytes(), share);
     if (metadata.freeBytes() < needed) {
       return new Refused(
-          "%s has %s of metadata free, but %s requires %s to create a snapshot"
-              .formatted(
-                  HumanFormat.pool(pool.name()),
-                  HumanFormat.bytes(metadata.freeBytes()),
-                  limits.enforcer(),
-                  HumanFormat.bytes(needed)),
-          List.of("extend the pool's metadata", "delete snapshots"));
+          Message.of(
+              "%s has %s of metadata free, but %s requires %s to create a snapshot",
+              nameOf(pool),
+              HumanFormat.bytes(metadata.freeBytes()),
+              limits.enforcer(),
+              HumanFormat.bytes(needed)),
+          List.of(Message.of("extend the pool's metadata"), Message.of("delete snapshots")));
     }
     return new Admitted();
   }
@@ -63,6 +63,11 @@ public final class SnapshotAdmissionChecker {
   /// pool.
   public static boolean isDataOverThreshold(Pool pool) {
     return isOver(pool.data(), thresholdPercent(pool));
+  }
+
+  /// Returns a pool's name in a sentence, like [HumanFormat#pool].
+  public static Message nameOf(Pool pool) {
+    return pool.name().equals("pool") ? Message.of("the pool") : Message.of("pool %s", pool.name());
   }
 
   private static int thresholdPercent(Pool pool) {
@@ -82,18 +87,20 @@ public final class SnapshotAdmissionChecker {
   }
 
   private static Refused overThreshold(
-      String resource, Pool pool, SpaceUsage usage, int threshold, String enforcer) {
+      Message resource, Pool pool, SpaceUsage usage, int threshold, String enforcer) {
     return new Refused(
-        ("%s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s"
-                + " rejects new snapshots")
-            .formatted(
-                HumanFormat.pool(pool.name()),
-                resource,
-                HumanFormat.percent(usage.ratio()),
-                threshold,
-                enforcer,
-                enforcer),
-        List.of("extend the pool's " + resource, "delete snapshots", "raise the threshold"));
+        Message.of(
+            "%s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s rejects new snapshots",
+            nameOf(pool),
+            resource,
+            HumanFormat.percent(usage.ratio()),
+            threshold,
+            enforcer,
+            enforcer),
+        List.of(
+            Message.of("extend the pool's %s", resource),
+            Message.of("delete snapshots"),
+            Message.of("raise the threshold")));
   }
 
   /// Checks the policy's minimum free space. Call it again after each deletion, since only then is
@@ -114,22 +121,25 @@ public final class SnapshotAdmissionChecker {
       return new Admitted();
     }
     var reason =
-        "%s is free, but the policy requires %s"
-            .formatted(HumanFormat.bytes(usage.freeBytes()), rule.free().format());
+        Message.of(
+            "%s is free, but the policy requires %s",
+            HumanFormat.bytes(usage.freeBytes()), rule.free().format());
     if (rule.action() == MinFreeSpaceRule.Action.REFUSE) {
-      return new Refused(reason, List.of("extend the pool", "delete snapshots"));
+      return new Refused(
+          reason, List.of(Message.of("extend the pool"), Message.of("delete snapshots")));
     }
     var gone = oldestInTrash(trashed, policy);
     if (gone != null) {
-      return new DeleteFirst(gone, reason + "; " + gone.name() + " is already in the trash");
+      return new DeleteFirst(
+          gone, Message.of("%s; %s is already in the trash", reason, gone.name()));
     }
     var oldest = oldestDeletable(snapshots, policy, now);
     return oldest == null
         ? new Refused(
-            reason + ", and no snapshot can be deleted",
-            List.of("extend the pool", "release holds, or lower minKeep"))
+            Message.of("%s, and no snapshot can be deleted", reason),
+            List.of(Message.of("extend the pool"), Message.of("release holds, or lower minKeep")))
         : new DeleteFirst(
-            oldest, reason + "; " + oldest.name() + " is the oldest deletable snapshot");
+            oldest, Message.of("%s; %s is the oldest deletable snapshot", reason, oldest.name()));
   }
 
   private static @Nullable RetentionCandidate oldestInTrash(
@@ -177,14 +187,14 @@ public final class SnapshotAdmissionChecker {
     var kept = reserve.toBytes(group.sizeBytes());
     if (left < kept) {
       return new Refused(
-          "a store of %s would leave %s free in the volume group, less than the reserve of %s"
-              .formatted(
-                  HumanFormat.bytes(storeBytes),
-                  HumanFormat.bytes(Math.max(0, left)),
-                  reserve.format()),
+          Message.of(
+              "a store of %s would leave %s free in the volume group, less than the reserve of %s",
+              HumanFormat.bytes(storeBytes),
+              HumanFormat.bytes(Math.max(0, left)),
+              reserve.format()),
           List.of(
-              "add a device of %s or more".formatted(HumanFormat.bytes(kept - left)),
-              "lower snapshot.store or retention.minKeep"));
+              Message.of("add a device of %s or more", HumanFormat.bytes(kept - left)),
+              Message.of("lower snapshot.store or retention.minKeep")));
     }
     return new Admitted();
   }

@@ -211,6 +211,7 @@ class RetentionPlannerTest {
     assertThat(RetentionPlanner.reasonToStop(snapshots, policy, "web")).isNull();
     var full = daily(LocalDate.parse("2026-02-01"), 30);
     assertThat(RetentionPlanner.reasonToStop(full, policy, "web"))
+        .asString()
         .isEqualTo(
             "policy nightly has 30 snapshots of volume web and its limit is 30; find out"
                 + " why they are not deleted, or raise retention.limit");

@@ -6,6 +6,7 @@ import io.lumeo.policies.AdmissionDecision.Admitted;
 import io.lumeo.policies.AdmissionDecision.DeleteFirst;
 import io.lumeo.policies.AdmissionDecision.Refused;
 import io.lumeo.policies.RetentionCandidate.State;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,15 +47,16 @@ class SnapshotAdmissionCheckerTest {
     assertThat(SnapshotAdmissionChecker.checkThin(pool(70, 70, self, HealthStatus.ok())))
         .isEqualTo(new Admitted());
     assertThat(SnapshotAdmissionChecker.checkThin(pool(71, 10, self, HealthStatus.ok())))
-        .isEqualTo(
-            new Refused(
+        .satisfies(
+            refusal(
                 "pool pool0's data is 71 % full, above the 70 % auto-extend threshold of"
                     + " LVM, so LVM rejects new snapshots",
                 List.of("extend the pool's data", "delete snapshots", "raise the threshold")));
     assertThat(SnapshotAdmissionChecker.checkThin(pool(10, 71, self, HealthStatus.ok())))
         .isInstanceOfSatisfying(
             Refused.class,
-            refused -> assertThat(refused.reason()).startsWith("pool pool0's metadata is 71 %"));
+            refused ->
+                assertThat(refused.reason().text()).startsWith("pool pool0's metadata is 71 %"));
   }
 
   @Test
@@ -61,8 +64,8 @@ class SnapshotAdmissionCheckerTest {
     assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB)))
         .isEqualTo(new Admitted());
     assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB + 4096)))
-        .isEqualTo(
-            new Refused(
+        .satisfies(
+            refusal(
                 "pool pool0 has 1.99 MiB of metadata free, but LVM requires 2 MiB to create a"
                     + " snapshot",
                 List.of("extend the pool's metadata", "delete snapshots")));
@@ -134,8 +137,8 @@ class SnapshotAdmissionCheckerTest {
     var rule = new MinFreeSpaceRule(new SizeOrPercent.Percent(20), MinFreeSpaceRule.Action.REFUSE);
     assertThat(minimumFree(80, rule, List.of())).isEqualTo(new Admitted());
     assertThat(minimumFree(81, rule, List.of()))
-        .isEqualTo(
-            new Refused(
+        .satisfies(
+            refusal(
                 "19 GiB is free, but the policy requires 20 %",
                 List.of("extend the pool", "delete snapshots")));
   }
@@ -153,8 +156,8 @@ class SnapshotAdmissionCheckerTest {
     snapshots.add(snapshot("newer", 50, "nightly", Set.of(), Set.of()));
     snapshots.add(snapshot("future", -5, "nightly", Set.of(), Set.of()));
     assertThat(minimumFree(90, rule, snapshots))
-        .isEqualTo(
-            new DeleteFirst(
+        .satisfies(
+            deletion(
                 snapshots.get(3),
                 "10 GiB is free, but the policy requires 20 GiB; oldest is the oldest"
                     + " deletable snapshot"));
@@ -166,7 +169,8 @@ class SnapshotAdmissionCheckerTest {
     assertThat(minimumFree(90, rule, snapshots))
         .isInstanceOfSatisfying(
             Refused.class,
-            refused -> assertThat(refused.reason()).endsWith("and no snapshot can be deleted"));
+            refused ->
+                assertThat(refused.reason().text()).endsWith("and no snapshot can be deleted"));
   }
 
   @Test
@@ -187,8 +191,8 @@ class SnapshotAdmissionCheckerTest {
             snapshot("c", 2, "nightly", Set.of(), Set.of()));
     var usage = new SpaceUsage(100 * GIB, 90 * GIB);
     assertThat(SnapshotAdmissionChecker.checkMinimumFree(usage, rule, trashed, wanted, POLICY, NOW))
-        .isEqualTo(
-            new DeleteFirst(
+        .satisfies(
+            deletion(
                 trashed.getLast(),
                 "10 GiB is free, but the policy requires 20 GiB; older is already in the trash"));
   }
@@ -198,8 +202,8 @@ class SnapshotAdmissionCheckerTest {
     assertThat(
             SnapshotAdmissionChecker.checkClassic(
                 46 * GIB, new SpaceUsage(100 * GIB, 50 * GIB), new SizeOrPercent.Percent(5)))
-        .isEqualTo(
-            new Refused(
+        .satisfies(
+            refusal(
                 "a store of 46 GiB would leave 4 GiB free in the volume group, less than"
                     + " the reserve of 5 %",
                 List.of(
@@ -309,5 +313,27 @@ class SnapshotAdmissionCheckerTest {
 
   private static Inventory inventory(Volume... volumes) {
     return new Inventory("here", NOW, List.of(), List.of(volumes), List.of(), List.of());
+  }
+
+  private static Consumer<AdmissionDecision> refusal(String reason, List<String> suggestions) {
+    return decision ->
+        assertThat(decision)
+            .isInstanceOfSatisfying(
+                Refused.class,
+                refused -> {
+                  assertThat(refused.reason()).hasToString(reason);
+                  assertThat(Message.texts(refused.suggestions())).isEqualTo(suggestions);
+                });
+  }
+
+  private static Consumer<AdmissionDecision> deletion(RetentionCandidate snapshot, String reason) {
+    return decision ->
+        assertThat(decision)
+            .isInstanceOfSatisfying(
+                DeleteFirst.class,
+                first -> {
+                  assertThat(first.snapshot()).isEqualTo(snapshot);
+                  assertThat(first.reason()).hasToString(reason);
+                });
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.reports;
 
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.problem.Severity;
+import io.lumeo.problem.SystemLabels;
 import java.time.Instant;
 import java.util.List;
 
@@ -24,6 +25,11 @@ public record ReportedProblem(
   /// Whether one of the steps is a command. A sentence begins with a capital, and no command does.
   static boolean isCommand(String step) {
     return !step.isEmpty() && !Character.isUpperCase(step.codePointAt(0));
+  }
+
+  /// Returns a copy that shows its host by its label.
+  public ReportedProblem labeled(SystemLabels labels) {
+    return new ReportedProblem(severity, labels.of(host), title, meaning, nextSteps, since);
   }
 
   /// Converts the notification of a firing alert.

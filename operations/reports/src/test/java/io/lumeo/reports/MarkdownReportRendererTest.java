@@ -113,6 +113,16 @@ class MarkdownReportRendererTest {
   }
 
   @Test
+  void onlyAReportWithProblemsIsHeadedActionRequired() {
+    assertThat(reportOf(pool("new", 10, 0, growth(List.of()))))
+        .contains("## Health\n\nNo action required.")
+        .doesNotContain("Action required");
+    assertThat(MarkdownReportRenderer.render(SampleReport.week()))
+        .contains("## Action required\n")
+        .doesNotContain("No action required");
+  }
+
+  @Test
   void reportsDegradedPoolBeforeAlert() {
     var degraded =
         RecordCopy.of(pool("new", 10, 0, growth(List.of())))

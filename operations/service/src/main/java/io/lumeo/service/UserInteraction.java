@@ -1,5 +1,6 @@
 package io.lumeo.service;
 
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -79,6 +80,9 @@ public interface UserInteraction {
 
   /// Reports whether the service audits the outcome from now on, so that the caller does not.
   default void setAudited(boolean isAudited) {}
+
+  /// Reports the labels of systems that the request has opened, which its results may name.
+  default void onOpen(SystemLabels systems) {}
 
   /// Reports the ID of the plan that is about to be applied.
   default void onApply(String plan) {}

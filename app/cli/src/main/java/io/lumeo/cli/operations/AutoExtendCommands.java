@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 record AutoExtendCommands(CliSession session) {
   private static final List<Column<AutoExtendExplanation>> COLUMNS =
       List.of(
-          Column.text("SYSTEM", AutoExtendExplanation::host),
+          Column.system("SYSTEM", AutoExtendExplanation::host),
           Column.text("OBJECT", AutoExtendExplanation::object),
           Column.text("DECISION", AutoExtendExplanation::decision),
           Column.text("REASON", AutoExtendExplanation::reason));

@@ -39,7 +39,7 @@ record MigrationCommands(CliSession session) {
   private static final List<Column<MigrationStatus>> COLUMNS =
       List.of(
           Column.text("MIGRATION", MigrationStatus::id),
-          Column.text("FROM", MigrationStatus::from),
+          Column.system("FROM", MigrationStatus::from),
           Column.text("TO", MigrationStatus::to),
           Column.text("STATE", line -> JsonRecordMapper.enumName(line.state())),
           Column.text("COPIED UP TO", MigrationStatus::copiedUpTo),

@@ -6,6 +6,8 @@ import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.policy.PolicyRunService;
@@ -14,6 +16,7 @@ import io.lumeo.service.policy.PolicyService.PolicySummary;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -148,7 +151,15 @@ record PolicyCommands(CliSession session) {
       @Mixin CliConfigurationOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws IOException {
-    session.printer(options).show(policies(options).details(id));
+    var context = session.context(options);
+    var details = new PolicyService(context).details(id);
+    var fields = new LinkedHashMap<>(JsonRecordMapper.fields(details));
+    if (options.output().isHumanReadable()) {
+      var labels = HostSettings.labels(context.configuration().hosts());
+      fields.put("volumes", details.volumes().stream().map(labels::inAddress).toList());
+      fields.put("except", details.except().stream().map(labels::inAddress).toList());
+    }
+    session.printer(options).show(fields);
   }
 
   @Command(name = "next", description = "List upcoming policy runs.")

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 final class PolicyExplainCommand implements Callable<Integer> {
   private static final List<Column<Line>> COLUMNS =
       List.of(
-          Column.text("SYSTEM", Line::host),
+          Column.system("SYSTEM", Line::host),
           Column.text("VOLUME", Line::volume),
           Column.text("SNAPSHOT", Line::snapshot),
           Column.text("CREATED", Line::created),

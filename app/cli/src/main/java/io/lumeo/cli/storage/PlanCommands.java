@@ -28,7 +28,7 @@ final class PlanCommands {
               plan -> Objects.requireNonNull(plan.begunAt()).truncatedTo(ChronoUnit.SECONDS)),
           Column.number("STEPS", plan -> plan.stepsDone() + "/" + plan.steps().size()),
           Column.text("TO", plan -> plan.expected().isEmpty() ? null : plan.expected().getFirst()),
-          Column.text("SYSTEM", PlanView::host).ifWide());
+          Column.system("SYSTEM", PlanView::host).ifWide());
 
   private final CliSession session;
 
@@ -55,7 +55,7 @@ final class PlanCommands {
     printer.document(
         plan,
         () -> {
-          PlanFormatter.lines(plan).forEach(printer::line);
+          PlanFormatter.lines(plan, printer.labels()).forEach(printer::line);
           printer.line(
               "%d of %d steps are known to be done"
                   .formatted(plan.stepsDone(), plan.steps().size()));

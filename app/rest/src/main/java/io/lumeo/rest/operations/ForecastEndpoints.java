@@ -119,7 +119,8 @@ record ForecastEndpoints(
           condition.status() == DisplayedHealthStatus.CRITICAL
               ? Severity.CRITICAL
               : Severity.WARNING,
-          "%s on %s is not healthy".formatted(condition.object(), member.name()),
+          "%s on %s is not healthy"
+              .formatted(condition.object(), member.settings().addressPrefix()),
           condition.reason(),
           member.name(),
           now,
@@ -176,7 +177,7 @@ record ForecastEndpoints(
   private static OverviewProblem unreachable(StorageSystemView view, Instant now) {
     return new OverviewProblem(
         Severity.WARNING,
-        "cannot poll %s".formatted(view.name()),
+        "cannot poll %s".formatted(view.address()),
         String.valueOf(view.problem()),
         view.name(),
         Objects.requireNonNullElse(view.lastSeenAt(), now),

@@ -1,6 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.AccountService;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
@@ -8,6 +7,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.UserRole;
+import io.lumeo.rest.AuditActors;
 import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.UserInteraction;
@@ -73,25 +73,8 @@ public record HttpUserInteraction(
 
   static ChangeAuthor author(CallerIdentity caller) {
     return ChangeAuthor.manual(
-        actor(caller), isOwner(caller) ? LocalUser.current().name() : caller.name(), caller.from());
-  }
-
-  /// The caller, as the audit record names it. The owner is the user who runs the server, and has
-  /// the same name as in the records of that user's commands.
-  public static String actor(CallerIdentity caller) {
-    if (isOwner(caller)) {
-      return LocalUser.current().actor();
-    }
-    return switch (caller.via()) {
-      case OWNER, CERTIFICATE, ADDRESS, ANONYMOUS -> caller.name();
-      case TOKEN -> "token:" + caller.name();
-      case SESSION -> "user:" + caller.name();
-    };
-  }
-
-  private static boolean isOwner(CallerIdentity caller) {
-    return caller.via() == CallerIdentity.AuthMethod.OWNER
-        || (caller.via() == CallerIdentity.AuthMethod.SESSION
-            && caller.name().equals(AccountService.OWNER));
+        AuditActors.of(caller),
+        AuditActors.isOwner(caller) ? LocalUser.current().name() : caller.name(),
+        caller.from());
   }
 }

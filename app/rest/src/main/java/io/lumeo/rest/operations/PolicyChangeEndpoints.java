@@ -40,10 +40,9 @@ record PolicyChangeEndpoints(StorageSystemRegistry systems, PolicyEndpoints poli
       throw new StorageException.InvalidArgument("a new policy needs 'volumes' and 'schedule'");
     }
     var added =
-        service(call, wanted.system())
-            .add(wanted.id(), volumes(wanted), wanted.change(), "")
-            .policy();
-    return ApiResponse.created(POLICIES + "/" + added, policies.view(call, added));
+        service(call, wanted.system()).add(wanted.id(), volumes(wanted), wanted.change(), "");
+    return ApiResponse.created(
+        POLICIES + "/" + added.policy(), policies.view(call, added.policy(), added.warnings()));
   }
 
   private ApiResponse change(RequestContext call) throws IOException {
@@ -54,8 +53,8 @@ record PolicyChangeEndpoints(StorageSystemRegistry systems, PolicyEndpoints poli
           "a policy's id identifies its snapshots and cannot be changed; change its title instead");
     }
 
-    service(call, wanted.system()).change(id, volumes(wanted), wanted.change(), "");
-    return ApiResponse.ok(policies.view(call, id));
+    var changed = service(call, wanted.system()).change(id, volumes(wanted), wanted.change(), "");
+    return ApiResponse.ok(policies.view(call, id, changed.warnings()));
   }
 
   private ApiResponse remove(RequestContext call) throws IOException {

@@ -19,6 +19,7 @@ import io.lumeo.policies.JobSchedule;
 import io.lumeo.policies.RetentionCalendarPeriod;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.RetentionPreview;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
@@ -81,7 +82,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
                 "GET",
                 POLICY,
                 "returns a policy",
-                call -> ApiResponse.ok(view(call, call.pathParam("policy"))))
+                call -> ApiResponse.ok(view(call, call.pathParam("policy"), List.of())))
             .versionedBy(SETTINGS.toArray(String[]::new))
             .produces(HttpBodyType.one(PolicyView.class)),
         ApiRoute.of("POST", POLICY + "/run", "runs a policy now", this::run)
@@ -104,16 +105,17 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
   private ApiResponse policies(RequestContext call) throws IOException {
     var views = new ArrayList<PolicyView>();
     for (var policy : managed.configuration().policies()) {
-      views.add(view(call, policy.id()));
+      views.add(view(call, policy.id(), List.of()));
     }
     return ApiResponse.ok(views);
   }
 
-  PolicyView view(RequestContext call, String id) throws IOException {
+  PolicyView view(RequestContext call, String id, List<Message> warnings) throws IOException {
     var resolved = ResolvedPolicy.of(managed.configuration().policy(id));
     var status = new PolicyService(HttpUserInteraction.context(systems, call)).status(id);
     var settings = resolved.settings();
 
+    var selected = selected(resolved);
     return new PolicyView(
         settings.id(),
         settings.title().isEmpty() ? settings.id() : settings.title(),
@@ -123,7 +125,8 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
         settings.timetable().jitter().toSeconds(),
         retentionView(settings.retention()),
         settings.volumes().stream().map(VolumeSelector::toString).toList(),
-        selected(resolved),
+        selected.stream().map(one -> one.system() + ": " + one.name()).toList(),
+        selected,
         status.lastRun(),
         copies(resolved, status),
         status.backups().stream().map(one -> backups(resolved, one)).toList(),
@@ -132,7 +135,8 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
         settings.snapshot().onOriginGrowth().orElse(null),
         ClassicSnapshotCost.of(resolved, managed.inventories())
             .map(it -> new PolicyView.ClassicSnapshotsView(it.volumes(), it.kept(), it.writes()))
-            .orElse(null));
+            .orElse(null),
+        warnings);
   }
 
   private static RetentionView retentionView(RetentionPolicy rules) {
@@ -172,12 +176,13 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
         volumes);
   }
 
-  private List<String> selected(ResolvedPolicy resolved) {
-    var names = new ArrayList<String>();
+  private List<PolicyView.SelectedVolume> selected(ResolvedPolicy resolved) {
+    var names = new ArrayList<PolicyView.SelectedVolume>();
     for (var seen : managed.inventories()) {
       resolved
           .volumes(seen.system(), seen)
-          .forEach(volume -> names.add(seen.system() + ": " + seen.nameOf(volume)));
+          .forEach(volume ->
+              names.add(new PolicyView.SelectedVolume(seen.system(), seen.nameOf(volume))));
     }
     return names;
   }

@@ -3,6 +3,7 @@ package io.lumeo.rest.operations;
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.problem.Message;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,9 +13,11 @@ import org.jspecify.annotations.Nullable;
 /// @param title defaults to the ID
 /// @param selectors the volume selectors, such as `db*:vg0/pg-* [production]`
 /// @param volumes the currently selected volumes, such as `db1: vg0/pg-main`
+/// @param selected the same volumes, with the system and the name in separate fields
 /// @param lastRun the latest run on any system, or null
 /// @param next the next ten runs
 /// @param classicSnapshots null if the policy takes none
+/// @param warnings about the location of a new repository; empty except in the response to an edit
 public record PolicyView(
     String id,
     String title,
@@ -25,13 +28,19 @@ public record PolicyView(
     RetentionView retention,
     List<String> selectors,
     List<String> volumes,
+    List<SelectedVolume> selected,
     PolicyStatus.@Nullable LastRun lastRun,
     List<ReplicationView> copies,
     List<PolicyBackupsView> backups,
     List<UpcomingPolicyRun> next,
     int perOrigin,
     SnapshotSettings.@Nullable OriginGrowth onOriginGrowth,
-    @Nullable ClassicSnapshotsView classicSnapshots) {
+    @Nullable ClassicSnapshotsView classicSnapshots,
+    List<Message> warnings) {
+
+  /// A volume that a policy selects.
+  public record SelectedVolume(String system, String name) {}
+
   /// The write cost of a policy's classic snapshots.
   ///
   /// @param volumes the volumes that get classic snapshots

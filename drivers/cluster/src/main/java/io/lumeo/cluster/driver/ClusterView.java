@@ -3,10 +3,13 @@ package io.lumeo.cluster.driver;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The cluster status for the CLI and REST API. Sizes are in bytes; those in `space` are raw and
@@ -15,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param stale whether it may be outdated because there is no quorum
 /// @param healthReason empty if healthy
 /// @param problems problems that require action, most urgent first, with remedies
+/// @param alertCodes by the code of each problem, the code of the alert that it raises if it lasts
 /// @param notes information that does not affect health
 /// @param leader the current leader, or null
 /// @param repairBytesPerSecond the repair bandwidth limit per target datanode; 0 for no limit
@@ -26,6 +30,7 @@ public record ClusterView(
     HealthStatus.State health,
     String healthReason,
     List<ProblemView> problems,
+    Map<String, ProblemCode> alertCodes,
     List<ProblemView> notes,
     @Nullable String leader,
     long term,
@@ -60,6 +65,7 @@ public record ClusterView(
         health.state(),
         health.message(),
         status.actionRequired().stream().map(ProblemView::of).toList(),
+        alertCodes(status),
         status.informationalProblems().stream().map(ProblemView::of).toList(),
         status.stale() ? null : status.masters().leader(),
         status.masters().term(),
@@ -77,6 +83,14 @@ public record ClusterView(
             healing.copies(),
             healing.waiting()),
         NodeView.all(status));
+  }
+
+  private static Map<String, ProblemCode> alertCodes(ClusterStatus status) {
+    var codes = new TreeMap<String, ProblemCode>();
+    status
+        .actionRequired()
+        .forEach(it -> codes.put(it.code().id(), StatusAlertMapper.alertOf(it).code()));
+    return codes;
   }
 
   /// The node of that name.

@@ -295,7 +295,12 @@ public final class ChangeService {
 
   /// Records that a rule rejected an action.
   public JobActionResult refuse(AuditIntent intent, String reason) throws IOException {
-    return recordResult(intent, new JobActionResult.Refused(reason), reason);
+    return refuse(intent, Message.verbatim(reason));
+  }
+
+  /// Records a refusal whose reason the console translates.
+  public JobActionResult refuse(AuditIntent intent, Message reason) throws IOException {
+    return recordResult(intent, new JobActionResult.Refused(reason), reason.text());
   }
 
   /// Records that a run skipped an action that is handled elsewhere.

@@ -66,7 +66,17 @@ public sealed interface JobActionResult {
   }
 
   /// Not done: a Lumeo rule or a guard of the system forbids it.
-  record Refused(String message) implements JobActionResult {}
+  record Refused(Message description) implements JobActionResult {
+    /// A refusal without a translation.
+    public Refused(String message) {
+      this(Message.verbatim(message));
+    }
+
+    @Override
+    public String message() {
+      return description.text();
+    }
+  }
 
   /// Not done because the object does not support it; not an error.
   record Unsupported(String message) implements JobActionResult {}
@@ -128,7 +138,8 @@ public sealed interface JobActionResult {
           StorageException.OutOfSpace _,
           StorageException.Unsupported _,
           StorageException.NotFound _ ->
-          new Refused(reason);
+          new Refused(
+              failure.reason().text().equals(reason) ? failure.reason() : Message.verbatim(reason));
       case StorageException.StalePlan _, StorageException.Busy _, StorageException.Denied _ ->
           new Failed(reason, false);
       case StorageException.CommandFailed _,

@@ -39,7 +39,11 @@ final class AlertSettingsResolver {
     var shells =
         configuration.hosts().stream()
             .collect(Collectors.toMap(HostSettings::name, host -> host.location().shell()));
-    return configuration.alerts().withRules(rules).withShells(shells);
+    return configuration
+        .alerts()
+        .withRules(rules)
+        .withShells(shells)
+        .withLabels(HostSettings.labels(configuration.hosts()));
   }
 
   /// The performance limits of a volume.

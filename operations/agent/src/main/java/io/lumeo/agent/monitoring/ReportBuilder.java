@@ -29,6 +29,7 @@ import io.lumeo.forecasts.WeeklyBaseline;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.reports.CapacityPlan;
 import io.lumeo.reports.HostReport;
 import io.lumeo.reports.PolicyReport;
@@ -79,6 +80,7 @@ final class ReportBuilder {
   private final List<AuditRecord> trims;
   private final List<TuningResult> measured;
   private final AlertSettings alerts;
+  private final SystemLabels labels;
 
   /// The data sources of reports, inside or outside the agent.
   ///
@@ -111,6 +113,7 @@ final class ReportBuilder {
     this.settings = settings;
     this.from = from;
     this.now = now;
+    labels = HostSettings.labels(configuration.hosts());
     hosts = sources.hosts().get();
     inventories = HostStatus.inventories(hosts);
     for (var inventory : inventories) {
@@ -131,7 +134,7 @@ final class ReportBuilder {
         now,
         now,
         settings.timetable().zone(),
-        names.stream().map(name -> host(name, statuses)).toList(),
+        names.stream().map(name -> host(name, statuses).withName(labels.of(name))).toList(),
         includes(Content.PROBLEMS) ? problems(names) : List.of(),
         includes(Content.ACTIONS) ? actions() : List.of(),
         includes(Content.FORECASTS) ? plans() : List.of(),
@@ -170,7 +173,7 @@ final class ReportBuilder {
       purchases.put(months, purchase);
       all.computeIfAbsent(months, _ -> new ArrayList<>()).add(purchase);
     }
-    return plan(inventory.system(), group.name(), purchases);
+    return plan(labels.of(inventory.system()), group.name(), purchases);
   }
 
   private static CapacityPlan plan(
@@ -259,8 +262,9 @@ final class ReportBuilder {
         standing.lastVerified(),
         standing.snapshots(),
         standing.copies().stream()
-            .map(
-                copies -> new PolicyReport.ReplicationProgress(copies.copies().to(), copies.upTo()))
+            .map(copies ->
+                new PolicyReport.ReplicationProgress(
+                    labels.of(copies.copies().to()), copies.upTo()))
             .toList(),
         inventory == null ? List.of() : verdicts(ResolvedPolicy.of(policy), inventory));
   }
@@ -375,7 +379,9 @@ final class ReportBuilder {
             .filter(notice -> notice.alert().system().isEmpty() || isAbout(notice.alert().system()))
             .filter(notice -> failed.stream().noneMatch(run -> isAlertOf(run, notice.alert())))
             .map(ReportedProblem::of);
-    return Stream.concat(standing, failed.stream().map(ReportBuilder::reportedProblem)).toList();
+    return Stream.concat(standing, failed.stream().map(this::reportedProblem))
+        .map(problem -> problem.labeled(labels))
+        .toList();
   }
 
   /// The problem of a run that failed says why, which its alert does not.
@@ -386,11 +392,11 @@ final class ReportBuilder {
   }
 
   /// Alerts cover all other problems.
-  private static ReportedProblem reportedProblem(Problem problem) {
+  private ReportedProblem reportedProblem(Problem problem) {
     return new ReportedProblem(
         Severity.WARNING,
         problem.argument("host"),
-        problem.withArguments(Map.of("policy", problem.subject())).title(),
+        labels.applyTo(problem).withArguments(Map.of("policy", problem.subject())).title(),
         problem.detail(),
         List.of(),
         ProblemStore.since(problem));
@@ -404,8 +410,8 @@ final class ReportBuilder {
       var page = sources.audit().apply(query);
       page.stream()
           .filter(record -> !record.entry().isIntent())
+          .filter(record -> record.entry().system().isEmpty() || isAbout(record.entry().system()))
           .map(this::action)
-          .filter(action -> action.host().isEmpty() || isAbout(action.host()))
           .limit(MAX_ACTIONS - actions.size())
           .forEach(actions::add);
       if (page.size() < query.limit()) {
@@ -420,7 +426,7 @@ final class ReportBuilder {
     var entry = record.entry();
     return new ReportActivityEntry(
         record.time(),
-        entry.system(),
+        labels.of(entry.system()),
         entry.actor(),
         entry.verb(),
         entry.targets().stream().map(this::name).collect(Collectors.joining(", ")),

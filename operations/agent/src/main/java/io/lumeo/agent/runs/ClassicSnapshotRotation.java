@@ -6,6 +6,7 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.AdmissionDecision;
 import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -78,8 +79,9 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
       return new AdmissionDecision.Admitted();
     }
     var reason =
-        "%s has %d classic snapshots of policy %s, and snapshot.perOrigin is %d"
-            .formatted(origin.name(), own.size(), policy.id(), limit);
+        Message.of(
+            "%s has %d classic snapshots of policy %s, and snapshot.perOrigin is %d",
+            origin.name(), own.size(), policy.id(), limit);
     var expired = uuids(RetentionRun.deletions(context, policy, inventory, List.of()));
     return Stream.concat(
             own.stream().filter(it -> VolumeTags.isInTrash(it.tags())),
@@ -89,7 +91,8 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
             it -> new AdmissionDecision.DeleteFirst(VolumeSelection.facts(it), reason))
         .orElse(
             new AdmissionDecision.Refused(
-                reason + "; none can be deleted now", List.of("raise snapshot.perOrigin")));
+                Message.of("%s; none can be deleted now", reason),
+                List.of(Message.of("raise snapshot.perOrigin"))));
   }
 
   /// Returns the next snapshot to delete for a new snapshot of `origin`; empty if deleting all that

@@ -2,7 +2,6 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.alerts.MetricUnit;
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.AdmissionDecision;
 import io.lumeo.policies.MinFreeSpaceRule;
@@ -12,6 +11,7 @@ import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotAdmissionChecker;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
@@ -29,10 +29,10 @@ sealed interface SnapshotCreationDecision {
   record Create(Change.CreateSnapshot change, String reason) implements SnapshotCreationDecision {}
 
   /// Do not create it.
-  record Refused(String reason) implements SnapshotCreationDecision {}
+  record Refused(Message reason) implements SnapshotCreationDecision {}
 
   /// Purge this snapshot, read the inventory, and decide again.
-  record DeleteFirst(RetentionCandidate snapshot, String reason)
+  record DeleteFirst(RetentionCandidate snapshot, Message reason)
       implements SnapshotCreationDecision {}
 
   /// Decides, and changes nothing.
@@ -67,11 +67,11 @@ sealed interface SnapshotCreationDecision {
       }
       var pool = inventory.pool(volume.dataPool());
       if (pool.isEmpty()) {
-        return new Refused("cannot determine the pool of %s".formatted(volume.name()));
+        return new Refused(Message.of("cannot determine the pool of %s", volume.name()));
       }
       var nameTooLong = inventory.snapshotNames(volume.pool()).lengthProblem();
       if (nameTooLong.isPresent()) {
-        return new Refused(nameTooLong.get() + "; give it a shorter name");
+        return new Refused(Message.of("%s; give it a shorter name", nameTooLong.get()));
       }
       var thin = volume.supports(StorageCapability.THIN_SNAPSHOT);
       return switch (settings().kind()) {
@@ -80,14 +80,15 @@ sealed interface SnapshotCreationDecision {
             thin
                 ? thin(pool.get())
                 : new Refused(
-                    "%s does not support thin snapshots, which the policy requires"
-                        .formatted(volume.name()));
+                    Message.of(
+                        "%s does not support thin snapshots, which the policy requires",
+                        volume.name()));
         case CLASSIC ->
             thin
                 ? new Refused(
-                    ("%s is thin, and a classic snapshot would slow every write; configure"
-                            + " the policy for thin snapshots")
-                        .formatted(volume.name()))
+                    Message.of(
+                        "%s is thin, and a classic snapshot would slow every write; configure the policy for thin snapshots",
+                        volume.name()))
                 : classic(pool.get(), promisedBytes);
       };
     }
@@ -113,7 +114,7 @@ sealed interface SnapshotCreationDecision {
     }
 
     /// Why the over-provisioning limits forbid another snapshot, or null.
-    private @Nullable String overProvisioningRefusal(Pool pool) {
+    private @Nullable Message overProvisioningRefusal(Pool pool) {
       var free = new SizeOrPercent.Percent(policy.settings().overProvisioning().freePercent());
       return SnapshotAdmissionChecker.checkMinimumFree(
                   pool.rawDataCapacity(),
@@ -123,13 +124,13 @@ sealed interface SnapshotCreationDecision {
                   policy.retention(),
                   context.now())
               instanceof AdmissionDecision.Refused(var reason, _)
-          ? "in %s %s".formatted(HumanFormat.pool(pool.name()), reason)
+          ? Message.of("in %s %s", SnapshotAdmissionChecker.nameOf(pool), reason)
           : null;
     }
 
     private SnapshotCreationDecision classic(Pool group, long promisedBytes) {
       if (!volume.supports(StorageCapability.CLASSIC_SNAPSHOT)) {
-        return new Refused("no snapshot can be taken of %s".formatted(volume.name()));
+        return new Refused(Message.of("no snapshot can be taken of %s", volume.name()));
       }
       var data = group.data();
       var usage =
@@ -185,7 +186,10 @@ sealed interface SnapshotCreationDecision {
       return switch (admission) {
         case AdmissionDecision.Admitted() -> throw new AssertionError("admitted");
         case AdmissionDecision.Refused(var reason, var help) ->
-            new Refused(help.isEmpty() ? reason : reason + "; " + String.join(", or ", help));
+            new Refused(
+                help.isEmpty()
+                    ? reason
+                    : Message.of("%s; %s", reason, Message.join(Message.of(", or "), help)));
         case AdmissionDecision.DeleteFirst(var snapshot, var reason) ->
             new DeleteFirst(snapshot, reason);
       };

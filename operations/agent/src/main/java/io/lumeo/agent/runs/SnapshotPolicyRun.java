@@ -11,6 +11,7 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
@@ -147,7 +148,7 @@ final class SnapshotPolicyRun {
           return host;
         }
         case SnapshotCreationDecision.DeleteFirst(var snapshot, var reason) -> {
-          var deleted = delete(Objects.requireNonNull(host.volume(snapshot.uuid())), reason);
+          var deleted = delete(Objects.requireNonNull(host.volume(snapshot.uuid())), reason.text());
           if (context.isDry() || !deleted.isSuccess()) {
             report.add(name, deleted);
             return host;
@@ -160,9 +161,9 @@ final class SnapshotPolicyRun {
   /// Skips the whole group because one member cannot be taken.
   private void refuseGroup() throws IOException {
     var reason =
-        ("policy %s takes snapshots of all its volumes or none, and another of its volumes"
-                + " cannot be snapshotted")
-            .formatted(policy.id());
+        Message.of(
+            "policy %s takes snapshots of all its volumes or none, and another of its volumes cannot be snapshotted",
+            policy.id());
     for (var one : wanted) {
       report.add(one.name, context.refuse(intent("snapshot.create", one.volume), reason));
     }

@@ -1173,7 +1173,8 @@ class SnapshotSchedulerTest {
     for (var i = 0; i < 20; i++) {
       system.write(home, GIB);
     }
-    assertThat(((SnapshotCreationDecision.Refused) choice("kind: auto", "home", "")).reason())
+    assertThat(
+            ((SnapshotCreationDecision.Refused) choice("kind: auto", "home", "")).reason().text())
         .contains("above the 70 % auto-extend threshold");
   }
 
@@ -1183,7 +1184,7 @@ class SnapshotSchedulerTest {
       system.thickVolume("vg0", "raw", GIB);
     }
     var choice = choice(kind, volume, "");
-    assertThat(((SnapshotCreationDecision.Refused) choice).reason()).contains(arguments);
+    assertThat(((SnapshotCreationDecision.Refused) choice).reason().text()).contains(arguments);
     return choice;
   }
 

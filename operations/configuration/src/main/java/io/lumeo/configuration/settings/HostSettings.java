@@ -5,6 +5,7 @@ import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigTaggedUnionType;
 import io.lumeo.configuration.syntax.ConfigValueType;
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.health.RemedyCommandTarget;
@@ -49,6 +50,13 @@ public record HostSettings(String name, Location location) {
         .filter(_ -> name.equals("local"))
         .map(Path::toString)
         .orElse(name);
+  }
+
+  /// Returns the labels of systems, which are their [address prefixes][#addressPrefix].
+  public static SystemLabels labels(List<HostSettings> hosts) {
+    return hosts.stream()
+        .map(host -> new SystemLabels(Map.of(host.name(), host.addressPrefix())))
+        .reduce(SystemLabels.NONE, SystemLabels::plus);
   }
 
   /// Returns the command target: the system's directory if it has one, otherwise these options.

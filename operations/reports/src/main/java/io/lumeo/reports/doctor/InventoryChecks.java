@@ -75,7 +75,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
       problems.add(
           ProblemCode.SNAPSHOTS_REFUSED,
           pool,
-          refused.reason(),
+          refused.reason().text(),
           SnapshotAdmissionChecker.isDataOverThreshold(pool)
               ? advisor.extendData(pool)
               : advisor.extendMetadata(pool));

@@ -9,6 +9,7 @@ import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
@@ -57,7 +58,10 @@ record RepositoryConfigEditor(ServiceContext context) {
       if (!ResticRepository.exists(session.store())) {
         session.catalog().requireExpected(session.store()); // its disk may not be mounted
       }
-      var warning = new RepositoryPlacementCheck(context).warnIfInsidePool(session.address(), "");
+      var warning =
+          new RepositoryPlacementCheck(context)
+              .warnIfInsidePool(session.address(), "")
+              .map(Message::text);
       BackupService.openOrCreate(context, session);
       if (!context.dryRun()) {
         session.trust();

@@ -103,6 +103,7 @@ public record LocalServiceContext(
   public StorageSystemHandle open(String system) throws IOException {
     var located = locator().locate(system);
     var opened = located.open();
+    requester.onOpen(HostSettings.labels(List.of(opened.setup().settings())));
     return new StorageSystemHandle(opened.setup(), opened.configuration(), located::names);
   }
 
@@ -137,6 +138,7 @@ public record LocalServiceContext(
   public List<ManagedHost> open(Configuration configuration, List<HostSettings> hosts)
       throws IOException {
     var systems = new HostResolver(environment);
+    requester.onOpen(HostSettings.labels(hosts));
     var own = systems.installation(configuration);
     var setups = new ArrayList<ManagedHost>();
     for (var host : hosts) {

@@ -8,6 +8,7 @@ import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
@@ -211,6 +212,7 @@ public record DoctorService(ServiceContext context) {
       problems.addAll(
           backupHealthCheck().examineRepositories(host, configuration, state.get(), inventory));
     }
+    problems.replaceAll(HostSettings.labels(List.of(host.settings()))::applyTo);
     problems.sort(Comparator.comparing(Problem::severity).reversed());
     return new HealthCheckReport(report.system(), report.takenAt(), problems, report.gauges());
   }

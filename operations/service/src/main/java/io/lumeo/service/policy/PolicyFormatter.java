@@ -10,6 +10,7 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotVerificationSettings;
 import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.problem.SystemLabels;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +57,8 @@ final class PolicyFormatter {
 
   /// For each destination its settings, open problems and last maintenance runs, each as `offsite:
   /// TEXT`.
-  static List<String> backups(PolicySettings policy, List<BackupStatus> statuses) {
+  static List<String> backups(
+      PolicySettings policy, List<BackupStatus> statuses, SystemLabels labels) {
     var lines = new ArrayList<String>();
     for (var settings : policy.backups()) {
       var texts = new ArrayList<String>();
@@ -72,19 +74,19 @@ final class PolicyFormatter {
                   settings.drill().map(drill -> ", drill " + drill.schedule()).orElse("")));
       statuses.stream()
           .filter(status -> status.settings().equals(settings))
-          .forEach(status -> texts.addAll(describe(status)));
+          .forEach(status -> texts.addAll(describe(status, labels)));
       texts.forEach(text -> lines.add(settings.name() + ": " + text));
     }
     return lines;
   }
 
-  private static List<String> describe(BackupStatus status) {
+  private static List<String> describe(BackupStatus status, SystemLabels labels) {
     var texts = new ArrayList<String>();
     for (var problem : status.problems()) {
       texts.add(
           "failing on %s since %s: %s"
               .formatted(
-                  problem.argument("host"),
+                  labels.of(problem.argument("host")),
                   ProblemStore.since(problem).truncatedTo(ChronoUnit.SECONDS),
                   problem.detail()));
     }
@@ -95,7 +97,7 @@ final class PolicyFormatter {
                   "last %s on %s at %s: %s"
                       .formatted(
                           JsonRecordMapper.enumName(run.task().kind()).replaceAll("[-_]", " "),
-                          run.host(),
+                          labels.of(run.host()),
                           end.at().truncatedTo(ChronoUnit.SECONDS),
                           end.detail())));
     }
@@ -103,19 +105,20 @@ final class PolicyFormatter {
   }
 
   /// `backup vg1/copies: alpha up to 2026-03-01T12:00:00Z`, one for each host that has copies.
-  static List<String> copies(PolicySettings policy, List<SnapshotCopyStatus> statuses) {
+  static List<String> copies(
+      PolicySettings policy, List<SnapshotCopyStatus> statuses, SystemLabels labels) {
     return policy.copies().stream()
         .map(copies -> {
           var upTo =
               statuses.stream()
                   .filter(status -> status.copies().equals(copies))
                   .map(status ->
-                      status.from()
+                      labels.of(status.from())
                           + (status.upTo() == null
                               ? " nothing yet"
                               : " up to " + status.upTo().truncatedTo(ChronoUnit.SECONDS)))
                   .collect(Collectors.joining(", "));
-          var place = copies.to() + copies.pool().map(pool -> " " + pool).orElse("");
+          var place = labels.of(copies.to()) + copies.pool().map(pool -> " " + pool).orElse("");
           return place + ": " + (upTo.isEmpty() ? "nothing yet" : upTo);
         })
         .toList();

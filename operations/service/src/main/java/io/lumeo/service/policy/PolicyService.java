@@ -9,10 +9,12 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfigurationStore;
@@ -94,13 +96,15 @@ public record PolicyService(ServiceContext context) {
   /// @param backupRetention its rules by the name of the repository
   /// @param version of the active configuration; 0 in a dry run
   /// @param hasAgent whether an agent runs the policies; false in a dry run
+  /// @param warnings about the repositories that the edit has added
   public record PolicyEditResult(
       String policy,
       String action,
       @Nullable PolicyDetails details,
       Map<String, List<String>> backupRetention,
       int version,
-      boolean hasAgent) {}
+      boolean hasAgent,
+      List<Message> warnings) {}
 
   /// The files after an edit of one policy.
   public record EditedSources(String verb, String policy, List<ConfigSourceFile> sources) {}
@@ -131,7 +135,7 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageException if it does not exist
   public PolicyDetails details(String id) throws IOException {
-    return details(find(context.configuration(), id), status(id));
+    return details(context.configuration(), id, status(id));
   }
 
   /// The last run and the state of the copies.
@@ -246,33 +250,35 @@ public record PolicyService(ServiceContext context) {
           .checkEdit(editor.configuration(), after)
           .forEach(context::warn);
       var action = "%s policy '%s'".formatted(edited.verb(), id);
-      var details =
-          after.policyIds().contains(id) ? details(find(after, id), PolicyStatus.NONE) : null;
+      var details = after.policyIds().contains(id) ? details(after, id, PolicyStatus.NONE) : null;
       var retention = new LinkedHashMap<String, List<String>>();
+      var warnings = List.<Message>of();
       if (details != null) {
         after
             .policy(id)
             .backups()
             .forEach(one -> retention.put(one.name(), one.retention().describe()));
-        warnAboutNewRepositories(id, editor.configuration(), after);
+        warnings = warnAboutNewRepositories(id, editor.configuration(), after);
       }
       if (context.dryRun()) {
-        return new PolicyEditResult(id, action, details, retention, 0, false);
+        return new PolicyEditResult(id, action, details, retention, 0, false, warnings);
       }
       var version =
           store.replace(editor.sources(), edited.sources(), reason.isEmpty() ? action : reason);
       return new PolicyEditResult(
-          id, action, details, retention, version.number(), context.hasAgent(after));
+          id, action, details, retention, version.number(), context.hasAgent(after), warnings);
     }
   }
 
-  private void warnAboutNewRepositories(String policy, Configuration before, Configuration after)
-      throws StorageException {
+  private List<Message> warnAboutNewRepositories(
+      String policy, Configuration before, Configuration after) throws StorageException {
     var known =
         before.policyIds().contains(policy) ? repositoriesOf(policy, before) : List.<String>of();
-    repositoriesOf(policy, after).stream()
+    return repositoriesOf(policy, after).stream()
         .filter(address -> !known.contains(address))
-        .forEach(address -> new RepositoryPlacementCheck(context).warnIfInsidePool(address, ""));
+        .flatMap(
+            address -> new RepositoryPlacementCheck(context).warnIfInsidePool(address, "").stream())
+        .toList();
   }
 
   private static List<String> repositoriesOf(String policy, Configuration configuration)
@@ -319,7 +325,10 @@ public record PolicyService(ServiceContext context) {
         .orElse(PolicyStatus.NONE);
   }
 
-  private PolicyDetails details(ResolvedPolicy resolved, PolicyStatus status) {
+  private PolicyDetails details(Configuration configuration, String id, PolicyStatus status)
+      throws StorageException {
+    var resolved = find(configuration, id);
+    var labels = HostSettings.labels(configuration.hosts());
     var settings = resolved.settings();
     return new PolicyDetails(
         settings.id(),
@@ -337,8 +346,8 @@ public record PolicyService(ServiceContext context) {
         settings.minimumFree().map(PolicyFormatter::minimumFree).orElse(null),
         PolicyFormatter.hooks(settings),
         settings.verification().map(PolicyFormatter::verification).orElse(null),
-        PolicyFormatter.copies(settings, status.copies()),
-        PolicyFormatter.backups(settings, status.backups()),
+        PolicyFormatter.copies(settings, status.copies(), labels),
+        PolicyFormatter.backups(settings, status.backups(), labels),
         nextRun(resolved));
   }
 

@@ -2,6 +2,7 @@ package io.lumeo.service.policy;
 
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.problem.Message;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
 import java.io.IOException;
@@ -18,20 +19,21 @@ public record RepositoryPlacementCheck(ServiceContext context) {
   ///
   /// @param system the only system to check; empty for all on this machine
   /// @return the warning, if any
-  public Optional<String> warnIfInsidePool(String address, String system) {
+  public Optional<Message> warnIfInsidePool(String address, String system) {
     if (ObjectStores.isBucket(address)) {
       return Optional.empty();
     }
     var warning =
         find(Path.of(address), system)
             .map(place ->
-                "the repository %s is %s, so its backups would be lost with the pool; use another disk or machine"
-                    .formatted(address, place));
-    warning.ifPresent(context::warn);
+                Message.of(
+                    "the repository %s is %s, so its backups would be lost with the pool; use another disk or machine",
+                    address, place));
+    warning.map(Message::text).ifPresent(context::warn);
     return warning;
   }
 
-  private Optional<String> find(Path directory, String name) {
+  private Optional<Message> find(Path directory, String name) {
     try {
       var observer = context.observer();
       for (var system :
@@ -58,7 +60,7 @@ public record RepositoryPlacementCheck(ServiceContext context) {
   /// Describes the part of a local system that contains a directory.
   ///
   /// @param isAffected selects the UUIDs of the pools whose mounted volumes count
-  static Optional<String> container(
+  static Optional<Message> container(
       Inventory inventory, Path directory, Predicate<String> isAffected) throws IOException {
     var existing = directory.toAbsolutePath();
     while (!Files.exists(existing)) {
@@ -70,13 +72,13 @@ public record RepositoryPlacementCheck(ServiceContext context) {
       if (mountPoint != null
           && isAffected.test(volume.pool())
           && contains(Path.of(mountPoint), real)) {
-        return Optional.of("on the volume " + volume.name());
+        return Optional.of(Message.of("on the volume %s", volume.name()));
       }
     }
     for (var pool : inventory.pools()) {
       if (pool.dataFile() != null
           && contains(Path.of(pool.dataFile().path()).resolveSibling(""), real)) {
-        return Optional.of("in the pool's directory");
+        return Optional.of(Message.of("in the pool's directory"));
       }
     }
     return Optional.empty();

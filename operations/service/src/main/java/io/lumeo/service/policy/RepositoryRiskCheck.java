@@ -9,6 +9,7 @@ import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.host.VolumeKeys;
+import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -115,7 +116,7 @@ record RepositoryRiskCheck(
   }
 
   /// Another pool of the system may be on other disks.
-  private Optional<String> container(Path directory) throws IOException {
+  private Optional<Message> container(Path directory) throws IOException {
     return RepositoryPlacementCheck.container(
         inventory,
         directory,

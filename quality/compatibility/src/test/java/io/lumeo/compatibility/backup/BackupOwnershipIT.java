@@ -75,7 +75,7 @@ class BackupOwnershipIT {
 
     assertThat(rig.lumeo("policy run p").exit()).isNotZero();
     assertThat(rig.lumeo("doctor").stdout().replaceAll("\\s+", " "))
-        .contains("is missing", "policy p on local to usb", "policy show p");
+        .contains("is missing", "Backups of policy p on /", " to usb are failing", "policy show p");
     assertThat(rig.lumeo("backup create v ubs").stderr()).contains("no repository is named 'ubs'");
     assertThat(rig.lumeo("backup repository remove usb").stderr())
         .contains("used by the policies p");
