@@ -36,7 +36,9 @@ record CephClient(CommandRunner commands, CephSettings settings) {
   /// Ceph quotes the line of a keyring that it cannot read.
   private static final Pattern KEY = Pattern.compile("AQ[A-Za-z0-9+/]{20,}={0,2}");
 
-  private static final Pattern NO_KEYRING = Pattern.compile("monclient: keyring not found");
+  /// Ceph logs from a thread of its own, and may exit before it has written the first of these.
+  private static final Pattern NO_KEYRING =
+      Pattern.compile("monclient: keyring not found|RADOS I/O error \\(error connecting");
 
   /// Only for a single file: of a search path, Ceph reports the error of the last entry.
   private static final Pattern MISSING_KEYRING =
