@@ -328,7 +328,7 @@ class ClusterApiTest {
     assertThat(cluster.lumeo("forecast"))
         .containsPattern("cluster +pool +data +[\\d.]+ GiB +[\\d.]+ GiB");
     assertThat(cluster.lumeo("report"))
-        .containsPattern("\\| pool \\| cluster \\| [\\d\\\\.]+ GiB of [\\d\\\\.]+ GiB")
+        .containsPattern("\\| pool \\| cluster \\| [\\d\\\\.]+ GiB \\| 0 B \\| 1 GiB \\|")
         .contains("| pool/ledger | thick | 1 GiB |", "uses 3 GiB of cluster space");
     cluster.lumeo("volume delete ledger --now --yes");
   }
