@@ -110,9 +110,11 @@ class ServiceLayerTest {
             .filter(classes("SystemObserver|AlertStore|HealthChecker"))
             .filter(call -> !call.getOriginOwner().equals(call.getTargetOwner()))
             .map(call -> call.getOriginOwner().getSimpleName());
+    // The placement check shows no observation, and must not make a server poll its hosts.
     assertThat(callers)
         .isNotEmpty()
-        .allMatch(name -> isSharedService(name) || name.equals("ServerServiceContext"));
+        .allMatch(name ->
+            isSharedService(name) || name.matches("ServerServiceContext|RepositoryPlacementCheck"));
   }
 
   @Test

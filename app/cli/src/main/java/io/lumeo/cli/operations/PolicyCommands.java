@@ -7,7 +7,6 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.policy.PolicyRunService;
@@ -101,12 +100,12 @@ record PolicyCommands(CliSession session) {
           "specify a setting to change, such as --daily or --keep 48");
     }
     var selected = Objects.requireNonNullElse(volumes, List.<StorageAddress>of());
-    var context = session.context(options, options.yes);
-    var edited = new PolicyService(context).change(id, selected, settings, options.reason);
+    var policies = new PolicyService(session.context(options, options.yes));
+    var edited = policies.change(id, selected, settings, options.reason);
     if (settings.backupRetention().isEmpty()) {
       return print(options, edited);
     }
-    var hint = options.otherRulesRemedy(id, context.configuration().policy(id).backups());
+    var hint = options.otherRulesRemedy(id, policies.backups(id));
     return print(options, edited, hint.stream().toList());
   }
 
@@ -151,11 +150,11 @@ record PolicyCommands(CliSession session) {
       @Mixin CliConfigurationOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws IOException {
-    var context = session.context(options);
-    var details = new PolicyService(context).details(id);
+    var policies = new PolicyService(session.context(options));
+    var details = policies.details(id);
     var fields = new LinkedHashMap<>(JsonRecordMapper.fields(details));
     if (options.output().isHumanReadable()) {
-      var labels = HostSettings.labels(context.configuration().hosts());
+      var labels = policies.systemLabels();
       fields.put("volumes", details.volumes().stream().map(labels::inAddress).toList());
       fields.put("except", details.except().stream().map(labels::inAddress).toList());
     }

@@ -15,7 +15,6 @@ import io.lumeo.service.client.RemoteDriverMessages;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
-import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -191,7 +190,7 @@ final class RemoteDriverEndpoints implements EndpointGroup {
   /// token, such as root.
   private static ChangeAuthor author(RequestContext call) {
     var caller = HttpUserInteraction.author(call.caller());
-    var user = ownerParameter(call, "actor").filter(LocalUser::isActor);
+    var user = ownerParameter(call, "actor").filter(ChangeAuthor::isLocalUser);
     return ownerParameter(call, "reason")
         .map(reason ->
             user.isPresent()

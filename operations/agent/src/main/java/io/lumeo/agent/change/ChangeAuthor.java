@@ -6,6 +6,11 @@ package io.lumeo.agent.change;
 /// @param source the origin of the request: `schedule`, `local`, an address
 /// @param reason the prefix of its audit messages
 public record ChangeAuthor(String actor, String source, String reason) {
+  /// Whether an actor of the audit log is a local user, such as `uid:0`.
+  public static boolean isLocalUser(String actor) {
+    return actor.matches("uid:\\d{1,10}");
+  }
+
   /// The author of a manual change.
   ///
   /// @param name the user's display name

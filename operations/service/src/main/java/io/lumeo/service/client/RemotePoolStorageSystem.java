@@ -3,6 +3,7 @@ package io.lumeo.service.client;
 import static io.lumeo.service.client.PoolServerClient.SYSTEM;
 import static io.lumeo.service.client.PoolServerClient.encode;
 
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
@@ -11,7 +12,6 @@ import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
 import io.lumeo.service.client.RemoteDriverMessages.UsageView;
-import io.lumeo.service.environment.LocalUser;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.PlanRecovery;
@@ -372,7 +372,7 @@ record RemotePoolStorageSystem(
   /// reason, since its own agent did not run that.
   private String query(ChangeAuditContext purpose) {
     var actor = purpose.actor();
-    boolean sendsActor = LocalUser.isActor(actor) && !server.runsPreviousRelease();
+    boolean sendsActor = ChangeAuthor.isLocalUser(actor) && !server.runsPreviousRelease();
     var reason = sendsActor || actor.isEmpty() ? purpose.reason() : actor + ": " + purpose.reason();
     return "?reason="
         + encode(reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH)))

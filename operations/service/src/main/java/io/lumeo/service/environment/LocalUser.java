@@ -32,11 +32,6 @@ public record LocalUser(int uid, String name) {
     return TrustedDirectory.CALLER_UID;
   }
 
-  /// Whether an actor of the audit log is a local user.
-  public static boolean isActor(String actor) {
-    return actor.matches("uid:\\d{1,10}");
-  }
-
   /// The name in the audit log, such as `uid:0`.
   public String actor() {
     return "uid:" + uid;

@@ -9,6 +9,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
@@ -17,6 +18,7 @@ import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.SystemLabels;
 import io.lumeo.service.ConfigurationStore;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.EffectAuthorizer;
@@ -136,6 +138,18 @@ public record PolicyService(ServiceContext context) {
   /// @throws StorageException if it does not exist
   public PolicyDetails details(String id) throws IOException {
     return details(context.configuration(), id, status(id));
+  }
+
+  /// The settings of a policy's backups.
+  ///
+  /// @throws StorageException if the policy does not exist
+  public List<BackupSettings> backups(String id) throws IOException {
+    return context.configuration().policy(id).backups();
+  }
+
+  /// The labels of the systems that policies can name.
+  public SystemLabels systemLabels() throws IOException {
+    return HostSettings.labels(context.configuration().hosts());
   }
 
   /// The last run and the state of the copies.

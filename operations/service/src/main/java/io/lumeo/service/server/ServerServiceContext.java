@@ -125,7 +125,7 @@ public record ServerServiceContext(
   @Override
   public ConfigurationStore configurationStore(String system) {
     return new AgentConfigurationStore(
-        managed(), LocalUser.isActor(author.actor()) ? callerName() : author.actor());
+        managed(), ChangeAuthor.isLocalUser(author.actor()) ? callerName() : author.actor());
   }
 
   @Override
