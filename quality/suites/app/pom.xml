@@ -76,6 +76,12 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>ceph</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>grpc</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

@@ -79,7 +79,8 @@ class ConsoleAssetHandlerTest {
       var page = new ConsoleAssetHandler(nothing).serve("/").orElseThrow();
 
       assertThat(page.status()).isEqualTo(404);
-      assertThat(text(page)).contains("The console was not built", "install Node.js");
+      assertThat(text(page))
+          .contains("The console was not built", "packaging/toolchain/setup node");
     }
   }
 

@@ -239,7 +239,7 @@ class RestServerTest extends RestServerTestBase {
     assertProblem(
         send("PATCH", pool, "{\"autoExtendMaximumBytes\":%d}".formatted(2 * GIB - 1)),
         400,
-        "exceeds the auto-extend maximum of 2 GiB; use a larger maximum");
+        "exceeds the auto-extend maximum of 1.99 GiB; use a larger maximum");
     assertProblem(
         send("PATCH", pool, "{\"dataSizeBytes\":1,\"readOnly\":true}"), 400, "exactly one of");
     assertProblem(

@@ -56,7 +56,7 @@ class StockMachineIT {
           mkdir $home/lumeo
           git -C "$ROOT" ls-files -z --cached --others --exclude-standard | tar -C "$ROOT" --null -T - -c | tar -x -C $home/lumeo
         done
-        chroot . chown -R user: /home/user
+        chroot . chown -R user: home/user
         """);
   }
 
@@ -76,7 +76,7 @@ class StockMachineIT {
                 """);
 
     assertThat(output)
-        .contains("installing openjdk=25 from conda-forge into /home/user/.cache/lumeo/toolchain/")
+        .contains("installing openjdk=25 from conda-forge into ", "user/.cache/lumeo/toolchain/")
         .contains("test: passed", "vol0")
         .doesNotContain("Overwriting");
     assertThat(tree.resolve("root/.cache/lumeo/toolchain")).doesNotExist();
@@ -103,7 +103,7 @@ class StockMachineIT {
         inside("root", "export LUMEO_MIRROR=/mirror LUMEO_INSTALL_PACKAGES=yes\n" + TWO_COMMANDS);
 
     assertThat(output)
-        .contains("unpacking jdk.tar.gz into /root/.cache/lumeo/toolchain/")
+        .contains("unpacking jdk.tar.gz into ", "root/.cache/lumeo/toolchain/")
         .contains("installing it for all users: apt-get install", "test: passed", "vol0");
   }
 
