@@ -152,7 +152,7 @@ record PolicyCommands(CliSession session) {
       throws IOException {
     var policies = new PolicyService(session.context(options));
     var details = policies.details(id);
-    var fields = new LinkedHashMap<>(JsonRecordMapper.fields(details));
+    var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(details));
     if (options.output().isHumanReadable()) {
       var labels = policies.systemLabels();
       fields.put("volumes", details.volumes().stream().map(labels::inAddress).toList());
