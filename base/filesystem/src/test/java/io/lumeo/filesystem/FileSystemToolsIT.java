@@ -79,9 +79,12 @@ class FileSystemToolsIT {
     tools.grow(device, mount, Files.createTempDirectory(scratch, "private"));
     assertThat(tools.space(mount.target()).orElseThrow().sizeBytes()).isGreaterThan(500L << 20);
 
+    // XFS frees the blocks of a deleted file in the background, but those of a truncated one at
+    // once.
     long before =
         Long.parseLong(
-            sh("head -c 32M /dev/urandom >mnt/f; sync -f mnt; rm mnt/f; stat -c %b image"));
+            sh(
+                "head -c 32M /dev/urandom >mnt/f; sync -f mnt; : >mnt/f; sync -f mnt; stat -c %b image"));
     tools.trim(device, mount, Files.createTempDirectory(scratch, "private"));
     assertThat(before - Long.parseLong(sh("stat -c %b image"))).isGreaterThan(60_000);
 
