@@ -182,7 +182,9 @@ class RepositoryTest {
     "log-1.1.txt, c20738eeb621f048505457e70462f8766fc92d61c185cdef9ea2c1a9e060ac22",
     "log-1.2.txt, f719bc882002852b8e32766f2e270b0b4a36e603c564a30fec95406927a8f708",
     "wire-1.3.txt, c99cb7ca2bcf185872c77dea217352bf527ce71a596b3f547dddf07219e624ad",
-    "log-1.3.txt, d24fdc3a117d585afe24f206c407c152464fee3b2fb83bf52cb9f67cafd754a4"
+    "log-1.3.txt, d24fdc3a117d585afe24f206c407c152464fee3b2fb83bf52cb9f67cafd754a4",
+    "wire-1.4.txt, 81b79040e04cf9f64418dbbaad3ff67199b554724d7b581fc48c4ba8aeaf13e3",
+    "log-1.4.txt, 0203f2bfff2110c5ccc57808a65eeadac11329936807d236c3ce7bc97334b6a4"
   })
   void releasedProtocolRecordingsAreUnchanged(String name, String sha256) throws IOException {
     var recording = files().stream().filter(file -> file.endsWith(name)).findFirst().orElseThrow();
