@@ -361,7 +361,7 @@ public final class AutoExtendPolicy {
         "%s; %s".formatted(reason, shortage),
         List.of(
             "add a device of at least %s to the volume group"
-                .formatted(HumanFormat.bytes(cost - available)),
+                .formatted(HumanFormat.requiredBytes(cost - available)),
             "list spare devices in the growth rule",
             "delete unneeded volumes in the volume group"));
   }

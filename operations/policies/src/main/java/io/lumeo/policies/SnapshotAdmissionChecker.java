@@ -193,7 +193,7 @@ public final class SnapshotAdmissionChecker {
               HumanFormat.bytes(Math.max(0, left)),
               reserve.format()),
           List.of(
-              Message.of("add a device of %s or more", HumanFormat.bytes(kept - left)),
+              Message.of("add a device of %s or more", HumanFormat.requiredBytes(kept - left)),
               Message.of("lower snapshot.store or retention.minKeep")));
     }
     return new Admitted();

@@ -169,7 +169,7 @@ final class ReportLayout {
     var unknown = " (%d of its parts too new to forecast)".formatted(plan.unknown());
     row.add(plain(HumanFormat.bytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
     for (var need : plan.needs()) {
-      var missing = ": buy " + HumanFormat.bytes(need.missingBytes());
+      var missing = ": buy " + HumanFormat.requiredBytes(Math.round(need.missingBytes()));
       row.add(plain(HumanFormat.bytes(need.bytes()) + (need.missingBytes() == 0 ? "" : missing)));
     }
     return row;

@@ -36,7 +36,7 @@ class LvmDocsIT {
     try (var rig = UserModeLinuxGuest.boot(List.of(disk("sdb", 1500), disk("sdc", 200)))) {
       var host = new HostShell(rig, directory);
       for (var step : document.steps()) {
-        if (step.commands().contains("--auto-extend-at")) {
+        if (step.commands().contains("auto-extend=at:")) {
           rig.enableDmeventd(); // doing this earlier would only slow down each command
         }
         if (step.commands().contains("--encrypt")) {

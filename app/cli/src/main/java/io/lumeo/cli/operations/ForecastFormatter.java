@@ -5,6 +5,7 @@ import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.monitoring.CapacityPlanRow;
 import io.lumeo.service.monitoring.ForecastRow;
 import io.lumeo.service.monitoring.LoadForecastRow;
@@ -57,7 +58,7 @@ final class ForecastFormatter {
           Column.text("GROUP", CapacityPlanRow::group),
           Column.number("HAS", line -> ByteSize.format(line.capacityBytes())),
           Column.number("NEEDS", line -> ByteSize.format(line.neededBytes())),
-          Column.number("MISSING", line -> ByteSize.format(line.missingBytes())),
+          Column.number("MISSING", line -> HumanFormat.requiredBytes(line.missingBytes())),
           Column.number("NO FORECAST", CapacityPlanRow::unknown));
 
   static final List<Column<WhatIfRow>> SCENARIOS =

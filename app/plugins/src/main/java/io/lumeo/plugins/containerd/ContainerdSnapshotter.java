@@ -149,7 +149,7 @@ public final class ContainerdSnapshotter {
         throw error(
             Code.INVALID_ARGUMENT,
             "%s must be at least %s, the size of the image's file system"
-                .formatted(SIZE_LABEL, HumanFormat.bytes(minimum)));
+                .formatted(SIZE_LABEL, HumanFormat.requiredBytes(minimum)));
       }
       return sizeBytes;
     } catch (IllegalArgumentException e) {

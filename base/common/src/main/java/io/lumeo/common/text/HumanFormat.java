@@ -23,19 +23,30 @@ public final class HumanFormat {
   public static String bytes(long bytes) {
     // 1.1G has lost a fraction of a byte when it was parsed, and must not become 1.09 GiB.
     var value = BigDecimal.valueOf(bytes).add(bytes < 1024 ? BigDecimal.ZERO : ALMOST_A_BYTE);
+    return size(value, RoundingMode.DOWN);
+  }
+
+  /// A rate or an average size, as [#bytes(long)] of the nearest number of bytes.
+  public static String bytes(double bytes) {
+    return Double.isFinite(bytes) ? bytes(Math.round(bytes)) : bytes + " B";
+  }
+
+  /// A size that the user must provide. It has the form of [#bytes(long)], but is rounded up, so
+  /// that the amount shown is enough.
+  public static String requiredBytes(long bytes) {
+    return size(BigDecimal.valueOf(bytes), RoundingMode.UP);
+  }
+
+  private static String size(BigDecimal bytes, RoundingMode rounding) {
+    var value = bytes;
     int unit = 0;
     while (value.abs().compareTo(KIB) >= 0) {
       value = value.divide(KIB);
       unit++;
     }
     int decimals = value.abs().compareTo(BigDecimal.TEN) < 0 ? 2 : 1;
-    var rounded = value.setScale(decimals, RoundingMode.DOWN);
+    var rounded = value.setScale(decimals, rounding);
     return rounded.stripTrailingZeros().toPlainString() + " " + UNITS[unit];
-  }
-
-  /// A rate or an average size, as [#bytes(long)] of the nearest number of bytes.
-  public static String bytes(double bytes) {
-    return Double.isFinite(bytes) ? bytes(Math.round(bytes)) : bytes + " B";
   }
 
   /// A number with a regular noun: `1 host`, `2 policies`.

@@ -6,6 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HumanFormatTest {
 
@@ -14,6 +15,12 @@ class HumanFormatTest {
   void sizesAreRoundedAsInTheConsole(long bytes, String text) {
     assertThat(HumanFormat.bytes(bytes)).isEqualTo(text);
     assertThat(HumanFormat.bytes((double) bytes)).isEqualTo(text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1023, 1023 B", "1025, 1.01 KiB", "1048576, 1 MiB", "11094072324259, 10.1 TiB"})
+  void aRequiredSizeIsNeverUnderstated(long bytes, String text) {
+    assertThat(HumanFormat.requiredBytes(bytes)).isEqualTo(text);
   }
 
   @Test

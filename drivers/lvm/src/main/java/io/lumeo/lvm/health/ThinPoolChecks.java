@@ -2,6 +2,7 @@ package io.lumeo.lvm.health;
 
 import static io.lumeo.common.text.HumanFormat.bytes;
 import static io.lumeo.common.text.HumanFormat.percent;
+import static io.lumeo.common.text.HumanFormat.requiredBytes;
 import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
@@ -207,7 +208,7 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
             manual(
                 ("Keep %s free in the volume group. LVM creates a spare metadata volume"
                         + " when a pool is next created or repaired.")
-                    .formatted(bytes(metadata.sizeBytes() - spare)))));
+                    .formatted(requiredBytes(metadata.sizeBytes() - spare)))));
   }
 
   private String name(Pool pool) {

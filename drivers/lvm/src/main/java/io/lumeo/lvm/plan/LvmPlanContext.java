@@ -123,7 +123,7 @@ public record LvmPlanContext(
               groupName(),
               formatSize(groupFree == free ? free : groupFree + reserve),
               needed,
-              formatSize(extents - groupFree)),
+              HumanFormat.requiredBytes((extents - groupFree) * extentBytes())),
           (extents - groupFree) * extentBytes());
     }
   }

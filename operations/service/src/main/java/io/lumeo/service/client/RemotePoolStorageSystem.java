@@ -420,6 +420,12 @@ record RemotePoolStorageSystem(
   @Override
   public SnapshotInspectionReport inspect(
       SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
+    if (server.runsPreviousRelease()) {
+      // It looks for the inspection's lock elsewhere, and would delete the clone as abandoned.
+      throw new StorageException.Refused(
+          "cannot read the files of a snapshot: the pool's server still runs Lumeo 0.3; restart it,"
+              + " and try again");
+    }
     return inspections.apply(this).inspect(request, progress);
   }
 }

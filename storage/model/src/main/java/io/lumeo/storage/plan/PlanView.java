@@ -2,6 +2,7 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.property.FormerPropertyChange;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
@@ -66,7 +67,7 @@ public record PlanView(
     return new PlanView(
         plan.id(),
         plan.system(),
-        plan.change().kind(),
+        FormerPropertyChange.describeKind(plan.change()),
         plan.pool(),
         plan.sequence(),
         dryRun,

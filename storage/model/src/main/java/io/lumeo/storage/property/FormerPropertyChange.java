@@ -2,10 +2,12 @@ package io.lumeo.storage.property;
 
 import io.lumeo.block.IoLimits;
 import io.lumeo.common.json.JsonFields;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.SerializationProxy;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.SetProperties;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,46 @@ public sealed interface FormerPropertyChange extends SerializationProxy<Change> 
     return values.get(PropertyTable.AUTO_EXTEND) instanceof AutoExtend.ByPercent by
         ? new SetAutoExtend(change.subject(), by.toRule())
         : (Record) change;
+  }
+
+  /// The kind of a change in the API. Properties that had a change of their own keep its name.
+  static String describeKind(Change change) {
+    if (!(change instanceof SetProperties set)) {
+      return change.kind();
+    }
+    return JsonRecordMapper.typeName(
+            set.isOfPool() ? ofPool(set.properties()) : ofVolume(set.properties()))
+        .orElseThrow();
+  }
+
+  private static Class<?> ofVolume(PropertyValues values) {
+    if (hasOnly(values, List.of(PropertyTable.QUOTA))) {
+      return SetQuota.class;
+    }
+    if (hasOnly(values, List.of(PropertyTable.MAX_IOPS, PropertyTable.MAX_BANDWIDTH))) {
+      return SetIoLimits.class;
+    }
+    return hasOnly(values, PropertyForms.OPTIONS) ? SetVolumeOptions.class : SetProperties.class;
+  }
+
+  private static Class<?> ofPool(PropertyValues values) {
+    if (hasOnly(values, List.of(PropertyTable.DISCARD))) {
+      return SetDiscards.class;
+    }
+    if (hasOnly(values, List.of(PropertyTable.ERROR_IF_NO_SPACE))) {
+      return SetErrorIfNoSpace.class;
+    }
+    if (!hasOnly(values, List.of(PropertyTable.AUTO_EXTEND))) {
+      return SetPoolOptions.class;
+    }
+    return switch (values.get(PropertyTable.AUTO_EXTEND)) {
+      case AutoExtend.ByPercent _, AutoExtend.Off _ -> SetAutoExtend.class;
+      case AutoExtend.BySize _, AutoExtend.UpTo _ -> SetPoolOptions.class;
+    };
+  }
+
+  private static boolean hasOnly(PropertyValues values, List<Property<?>> properties) {
+    return properties.containsAll(values.properties());
   }
 
   record SetQuota(String volume, long quotaBytes) implements FormerPropertyChange {

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// properties. A new property needs no change here.
 public final class PropertyForms {
   /// The properties that 0.3.0 called volume options.
-  private static final List<Property<?>> OPTIONS =
+  static final List<Property<?>> OPTIONS =
       List.of(REPLICAS, MIN_REPLICAS, THICK, PINNED, PREFER_LOCAL);
 
   private PropertyForms() {}

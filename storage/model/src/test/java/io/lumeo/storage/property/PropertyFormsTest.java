@@ -36,7 +36,7 @@ class PropertyFormsTest {
           "set-auto-extend","pool":"x","rule":{"thresholdPercent":70,"stepPercent":20,"monitored":true,"maximumBytes":null} | auto-extend=at:70%,step:20%,max:none
           "set-pool-options","pool":"x","lowWaterBytes":1024,"discards":null,"zeroNewBlocks":null,"readOnly":true,"errorIfNoSpace":null,"noSpaceTimeoutSeconds":null,"autoExtendStepBytes":0,"autoExtendMaximumBytes":null,"commitPeriodSeconds":null | auto-extend=off low-water=1K read-only=true
           """)
-  void formerChangesAreReadFromRequestsAndJournals(String fields, String values)
+  void formerChangesAreReadFromRequestsAndJournalsAndKeepTheirKind(String fields, String values)
       throws IOException {
     var tree = tree("{\"type\":" + fields + "}");
     var change = (Change.SetProperties) JsonRecordMapper.fromStoredTree(tree, Change.class);
@@ -44,6 +44,14 @@ class PropertyFormsTest {
     assertThat(change.target()).isEqualTo("x");
     assertThat(change.properties()).hasToString(values);
     assertThat(change.properties().properties()).allMatch(it -> it.scope() == change.scope());
+    assertThat(fields).startsWith("\"%s\"".formatted(FormerPropertyChange.describeKind(change)));
+  }
+
+  @Test
+  void propertiesThatHadSeparateChangesAreSetByTheNewKind() {
+    var values = PropertyValues.of(PropertyTable.QUOTA, 1024L).with(PropertyTable.MAX_IOPS, 5L);
+    assertThat(FormerPropertyChange.describeKind(Change.SetProperties.ofVolume("x", values)))
+        .isEqualTo("set-properties");
   }
 
   @Test
