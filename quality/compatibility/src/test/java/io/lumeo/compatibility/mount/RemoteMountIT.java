@@ -147,10 +147,12 @@ class RemoteMountIT {
         """);
 
     // The server's kernel acknowledges a request, and then forgets the connection without a word.
+    // It is a flushed write, because the page cache below a loop device can answer a direct read.
     sh(
         """
         kill -STOP %1$d
-        (dd if=one/f bs=4k count=1 iflag=direct && touch finished) >/dev/null 2>&1 &
+        while ps -Lo state= %1$d | grep -qv T; do sleep 0.2; done
+        (dd if=data of=one/g bs=4k count=1 conv=fsync && touch finished) >/dev/null 2>&1 &
         until on s ss -Htnp state established | grep '^[1-9].*java'; do sleep 1; done
         sleep 1; link -A; kill -KILL %1$d; sleep 1; link -D
         """
