@@ -471,7 +471,13 @@ class AutoExtendPolicyTest {
         assertThat(missing).as(reason).isNotNegative();
         assertThat(help).isNotEmpty();
       }
-      case NoAction(var reason) -> assertThat(reason).contains("full");
+      case NoAction(var reason) -> {
+        var holdsItsOrigin =
+            target == AutoExtendTargetKind.SNAPSHOT_STORE
+                && facts.limitBytes() != null
+                && size >= facts.limitBytes();
+        assertThat(reason).contains(holdsItsOrigin ? "cannot overflow" : "full");
+      }
       case AddDevices(var devices, var reason) ->
           throw new AssertionError("there are no spare devices: " + devices + reason);
       case Delegated delegated -> throw new AssertionError("it is managed: " + delegated);
