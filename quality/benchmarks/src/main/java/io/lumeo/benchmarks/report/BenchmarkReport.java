@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Records runs in `benchmarks.tsv`, and renders `benchmarks.md` from it. The charts show one
-/// build: the one with which a charted part was last measured.
+/// Records runs in `benchmarks.tsv`, and renders `benchmarks.md` from it. Each chart and table
+/// names its build, because a release reruns only the parts whose code has changed.
 ///
 /// @param docs the directory of both files
 public record BenchmarkReport(Path docs) {
@@ -41,33 +41,21 @@ public record BenchmarkReport(Path docs) {
     render();
   }
 
-  /// Writes the page and its charts, and deletes the charts of other builds.
+  /// Writes the page and its charts, and deletes the charts that have no results.
   public void render() throws IOException {
     var runs = resultFile().read();
-    var build =
-        runs.reversed().stream()
-            .filter(run -> CHARTS.stream().anyMatch(chart -> !chart.rates(run).isEmpty()))
-            .map(BenchmarkRun::build)
-            .findFirst()
-            .orElse("none");
-    var current = runs.stream().filter(run -> run.build().equals(build)).toList();
     var page = new StringBuilder(INTRODUCTION);
     runs.stream()
         .filter(run -> run.part().equals("disk"))
         .forEach(run -> page.append(table("A pool on a disk, with a cold cache", run)));
-    page.append("\nBuild of the charts: **").append(build).append("**.\n");
     Files.createDirectories(docs.resolve("images"));
     for (var chart : CHARTS) {
-      page.append(writeChart(chart, current));
+      page.append(writeChart(chart, runs));
     }
     runs.stream()
         .filter(run -> run.part().equals("mounted"))
         .forEach(run -> page.append(table("Mounted volumes", run)));
-    page.append(index("All parts measured with this build", current));
-    page.append(
-        index(
-            "Parts measured with other builds",
-            runs.stream().filter(run -> !run.build().equals(build)).toList()));
+    page.append(index(runs));
     Files.writeString(docs.resolve("benchmarks.md"), page);
   }
 
@@ -80,27 +68,26 @@ public record BenchmarkReport(Path docs) {
       return "";
     }
     Files.writeString(file, chart.svg(run));
-    return "\n## %1$s\n\n![%1$s](%2$s)\n\nMeasured on %3$s; %4$s.\n"
-        .formatted(chart.title(), chart.file(), run.date(), run.environment());
+    return "\n## %1$s\n\n![%1$s](%2$s)\n\n%3$s\n"
+        .formatted(chart.title(), chart.file(), provenance(run));
+  }
+
+  private static String provenance(BenchmarkRun run) {
+    return "Measured with build %s on %s; %s."
+        .formatted(run.build(), run.date(), run.environment());
   }
 
   /// For a part with several peers.
   private static String table(String title, BenchmarkRun run) {
-    var table =
-        new StringBuilder(
-            "\n## %s\n\nMeasured with build %s on %s; %s.\n\n"
-                .formatted(title, run.build(), run.date(), run.environment()));
+    var table = new StringBuilder("\n## %s\n\n%s\n\n".formatted(title, provenance(run)));
     table.append(
         "| measurement : peer | medians | result | target | |\n| --- | --- | --- | --- | --- |\n");
     run.results().forEach(result -> table.append(result.row()).append('\n'));
     return table.toString();
   }
 
-  private static String index(String title, List<BenchmarkRun> runs) {
-    if (runs.isEmpty()) {
-      return "";
-    }
-    var table = new StringBuilder("\n## " + title + "\n\n");
+  private static String index(List<BenchmarkRun> runs) {
+    var table = new StringBuilder("\n## All parts\n\n");
     table.append("| part | build | date | targets reached |\n| --- | --- | --- | --- |\n");
     for (var run : runs) {
       var targeted =

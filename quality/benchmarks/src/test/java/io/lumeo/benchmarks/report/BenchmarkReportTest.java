@@ -17,31 +17,23 @@ class BenchmarkReportTest {
   @TempDir private Path docs;
 
   @Test
-  void chartsShowOnlyTheLatestBuild() throws IOException {
+  void rerunOfOnePartKeepsTheOtherChartsWithTheirBuilds() throws IOException {
     add("peers", "old", "read : qemu-nbd qcow2");
-    add("cluster-s3", "new", "PUT : MinIO");
-    assertThat(docs.resolve("images/benchmark-peers.svg")).doesNotExist();
-    assertThat(read("benchmarks.md"))
-        .doesNotContain("benchmark-peers.svg")
-        .containsSubsequence(
-            "**new**",
-            "benchmark-cluster-s3.svg",
-            "other builds",
-            "| `peers` | old | 2026-12-30 | 0 of 1 |");
-
-    add("peers", "new", "read : qemu-nbd qcow2");
-    assertThat(read("benchmarks.md"))
-        .contains("benchmark-peers.svg", "benchmark-cluster-s3.svg")
-        .doesNotContain("other builds");
-  }
-
-  @Test
-  void partWithoutAChartDoesNotRemoveTheCharts() throws IOException {
     add("cluster-s3", "old", "PUT : MinIO");
-    add("erasure", "new", "encode");
+    add("cluster-s3", "new", "PUT : MinIO");
+    add("erasure", "newest", "encode");
+
+    assertThat(docs.resolve("images/benchmark-peers.svg")).exists();
     assertThat(read("benchmarks.md"))
         .containsSubsequence(
-            "**old**", "benchmark-cluster-s3.svg", "other builds", "| `erasure` | new |");
+            "benchmark-peers.svg",
+            "Measured with build old ",
+            "benchmark-cluster-s3.svg",
+            "Measured with build new ",
+            "| `peers` | old | 2026-12-30 | 0 of 1 |",
+            "| `cluster-s3` | new |",
+            "| `erasure` | newest |")
+        .doesNotContain("| `cluster-s3` | old |");
   }
 
   @Test
