@@ -12,13 +12,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Pastes what Lumeo suggests into a shell: the banners, the console's commands and common
-/// remedies. An ordinary user runs Lumeo from a checkout that is not on the `PATH`, in a directory
+/// remedies. An ordinary user runs Lumeo from a build that is not on the `PATH`, in a directory
 /// whose name needs quoting, and pastes in another working directory. Needs root.
 @Tag("cli")
 @Tag("server")
@@ -40,7 +41,17 @@ class SuggestedCommandsIT {
       """
           .formatted(USER);
 
+  @TempDir static Path installation;
   @TempDir Path home;
+
+  /// The checkout may be in a directory that only its owner can enter.
+  @BeforeAll
+  static void copyTheBuild() {
+    var build = Path.of(Launcher.path()).resolveSibling("../app/server/target/current");
+    ExternalTool.named("cp").run("--archive", build + "/.", installation).expectSuccess();
+    ExternalTool.named("install").run("-D", Launcher.path(), launcher()).expectSuccess();
+    ExternalTool.named("chmod").run("--recursive", "a+rX", installation).expectSuccess();
+  }
 
   @BeforeEach
   void giveTheUserAHome() throws IOException {
@@ -162,7 +173,11 @@ class SuggestedCommandsIT {
   }
 
   private static String lumeo(String arguments) {
-    return Launcher.path() + " " + arguments;
+    return launcher() + " " + arguments;
+  }
+
+  private static Path launcher() {
+    return installation.resolve("bin/lumeo");
   }
 
   private static String find(String text, String regex) {
