@@ -185,7 +185,19 @@ class MachineLifeIT {
         lumeo snapshot mount "$(cat /run/snapshot)" /srv/snapshot --yes
         """
             .formatted(writtenAt));
-    assertThat(checksum("/srv/snapshot/unsynced")).isEqualTo(checksums.get(DATABASE + "/unsynced"));
+    assertThat(checksum("/srv/snapshot/unsynced"))
+        .as(() ->
+            "the file written at %s; snapshots and log:%n%s"
+                .formatted(
+                    writtenAt,
+                    shell(
+                        """
+                        cat /run/snapshot
+                        lumeo snapshot list tank:db -o json | jq -c '.items[] | [.address, .createdAt, .tags]'
+                        lumeo audit list -o json | jq -c '.items[]'
+                        journalctl --boot --lines=80 --no-hostname
+                        """)))
+        .isEqualTo(checksums.get(DATABASE + "/unsynced"));
     shell("umount /srv/snapshot");
   }
 
