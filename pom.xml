@@ -6,7 +6,7 @@
 
   <groupId>io.lumeo</groupId>
   <artifactId>lumeo</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Lumeo</name>
   <description>Thin-provisioned volumes with snapshots, and one tool to protect, grow and monitor storage.</description>
@@ -86,7 +86,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2027-01-02T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-05T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Libraries -->
