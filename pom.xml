@@ -6,7 +6,7 @@
 
   <groupId>io.lumeo</groupId>
   <artifactId>lumeo</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Lumeo</name>
   <description>Thin-provisioned volumes with snapshots, and one tool to protect, grow and monitor storage.</description>

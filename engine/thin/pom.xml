@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.4.0</version>
+    <version>0.5.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>thin</artifactId>
