@@ -156,7 +156,7 @@ trash:
   thin: 1d
   classic: 10m                       # slows writes to its origin until purged
 
-# Compares the pools that have backups with their checksums, to find bit rot.
+# Finds and repairs bit rot in Lumeo pools, and finds it in LVM pools that have backups.
 scrub:
   enabled: true
   schedule: H H * * H
@@ -241,7 +241,7 @@ reports:
     hosts: ["*"]
     channels: [team]
 
-# The Prometheus endpoint: http://127.0.0.1:9846/metrics, on loopback only.
+# A Prometheus endpoint without a token, http://127.0.0.1:9846/metrics, for every local user.
 metrics:
   port: 9846
 

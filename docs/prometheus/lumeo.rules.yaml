@@ -797,7 +797,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A mounted file system is waiting for its server: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Programs that use the file system hang, and continue when the server is reachable again. After ten minutes without a server, their I/O fails."
+          description: "Programs that use the file system hang, and continue when the server is reachable again. They wait until then, or until the volume is unmounted by force."
           next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: MountUnsupervised
         expr: "lumeo_problem{code=\"mount-unsupervised\"} >= 1"
@@ -825,7 +825,26 @@ groups:
           threshold: "1"
         annotations:
           summary: "A pool has damaged data: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The disk returns errors, or other data than was backed up. The affected volumes and snapshots cannot be backed up, copied, cloned or rolled back to until the damage is repaired or accepted."
+          description: "The disk returns errors, or other data than was written. In a Lumeo pool, reads of these ranges fail until they are repaired from a backup or copy, overwritten or accepted."
+          next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
+      - alert: PoolChecksumsMissing
+        expr: "lumeo_problem{code=\"pool-checksums-missing\"} >= 1"
+        for: "300s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A pool has data without checksums: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Another program has written the pool, or its checksums were lost. Damage to that data goes unnoticed until they have been computed, which a server does in the background."
+          next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
+      - alert: SnapshotFreezeFailed
+        expr: "lumeo_problem{code=\"snapshot-freeze-failed\"} >= 1"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A volume was not frozen for its latest snapshot: {{ $labels.object }} on {{ $labels.host }}"
+          description: "The snapshot and its backups are only crash-consistent: they lack what had not been synced."
           next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: SettingIneffective
         expr: "lumeo_problem{code=\"setting-ineffective\"} >= 1"

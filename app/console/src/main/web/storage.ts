@@ -83,7 +83,7 @@ export function addressOf(systems: Pick<System, 'name' | 'address' | 'served'>[]
 /** QEMU's option for a volume, as `lumeo volume export` prints it. A guest waits for an NBD server to return. */
 export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOnly'>): string {
   const address = endpoint.replace(/^nbd[^:]*:\/\/[^/]*\//, '$&reconnect/');
-  const file = `file=${address.replaceAll(',', ',,')}${endpoint.startsWith('nbd') ? ',file.reconnect-delay=600' : ''}`;
+  const file = `file=${address.replaceAll(',', ',,')}${endpoint.startsWith('nbd') ? ',file.reconnect-delay=2147483647' : ''}`;
   return `-drive ${quoted(`${file},format=raw,if=virtio,${isReadOnly ? 'readonly=on' : 'discard=unmap'}`)}`;
 }
 

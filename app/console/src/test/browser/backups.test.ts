@@ -74,13 +74,11 @@ test('an operator finds and repairs a damaged sector, but cannot accept it', asy
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   await visit.go(`/pools/local/${poolUuid}`);
-  for (const [label, result] of [['Report it', 'office: damaged at bytes 0–511'], ['Repair it', 'office: repaired bytes 0–511']] as const) {
-    await page.getByRole('button', { name: 'Scrub', exact: true }).click();
-    expect(await page.getByRole('option', { name: 'Accept it' }).count()).toBe(0);
-    await page.getByLabel('If data is damaged').selectOption({ label });
-    await visit.confirm('Scrub');
-    await page.getByText(result).waitFor();
-  }
+  await page.getByRole('button', { name: 'Scrub', exact: true }).click();
+  expect(await page.getByRole('option', { name: 'Accept it' }).count()).toBe(0);
+  await page.getByLabel('If data is damaged').selectOption({ label: 'Repair it' });
+  await visit.confirm('Scrub');
+  await page.getByText('office: repaired bytes 0–4095').waitFor();
   await visit.end();
 });
 

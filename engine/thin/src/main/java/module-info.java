@@ -11,6 +11,7 @@ module io.lumeo.thin {
 
   exports io.lumeo.thin;
   exports io.lumeo.thin.volume;
+  exports io.lumeo.thin.checksum;
   exports io.lumeo.thin.disk;
   exports io.lumeo.thin.repair;
 }

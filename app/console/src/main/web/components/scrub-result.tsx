@@ -21,9 +21,10 @@ function describe(ranges: Schemas['VolumeRange'][], t: Messages): string {
 export function ScrubResult({ report }: { report: Report }) {
   const { t } = useMessages();
   const affected = report.affected.toSorted((a, b) => b.damaged.length - a.damaged.length);
+  const clean = report.uncoveredBytes === 0 ? t.scrub.clean : t.scrub.cleanInPart;
   const lines = [
     t.scrub.coverage(bytes(report.coveredBytes), bytes(report.uncoveredBytes)),
-    affected.length === 0 ? t.scrub.clean : t.scrub.affected(String(affected.length)),
+    affected.length === 0 ? clean : t.scrub.affected(String(affected.length)),
     ...affected.slice(0, MAX_VOLUMES).map(({ name, damaged, repaired }) => (damaged.length > 0 ? t.scrub.damaged(name, describe(damaged, t)) : t.scrub.repaired(name, describe(repaired, t)))),
     ...report.modified.map((name) => t.scrub.modified(name)),
     ...report.damagedBackups.map((name) => t.scrub.damagedBackup(name)),

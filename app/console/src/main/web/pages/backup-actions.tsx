@@ -138,6 +138,8 @@ function RestoreDialog({ backup, onClose }: Closing & { backup: Stored }) {
   return (
     <Dialog title={t.changes.of(t.backups.restore, backup.volume)} action={t.backups.restore} isReady={pool !== undefined && volume !== ''} onClose={onClose} onDo={restore}>
       <p>{t.backups.restoreAbout(moment(backup.takenAt, language), bytes(backup.dataBytes))}</p>
+      {backup.salvaged && <p>{t.backups.salvaged}</p>}
+      {backup.crashConsistent && <p>{t.held['crash-consistent']}</p>}
       {backup.verification?.damaged && <p className="error">{t.backups.restoreDamaged}</p>}
       {backup.verification?.damaged && pool && <Suggested task="salvage-backup" system={pool.system} name={backup.repository} path={backup.shortId} />}
       <Choice label={t.recovery.target} value={pool?.uuid ?? ''} onChange={setChosen} of={pools.map(({ uuid, system, path }) => [uuid, addressOf(system, path)])} />

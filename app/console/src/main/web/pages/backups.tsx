@@ -204,7 +204,7 @@ function BackupTable({ label, backups }: { label: string; backups: Stored[] }) {
     { key: 'id', title: 'ID', show: ({ repository, shortId }) => `${repository} / ${shortId}`, isExtra: true },
     { key: 'source', title: t.backups.source, show: ({ owned, policy }) => (owned ? (policy ?? t.backups.manual) : t.backups.foreign), isExtra: true },
     { key: 'data', title: t.backups.data, show: ({ dataBytes }) => bytes(dataBytes), by: ({ dataBytes }) => dataBytes, isNumber: true, isExtra: true },
-    { key: 'verification', title: t.backups.verification, show: (backup) => <Verification backup={backup} /> },
+    { key: 'verification', title: t.backups.verification, show: (backup) => <><Verification backup={backup} />{backup.salvaged && t.marks.aside(t.backups.salvaged)}{backup.crashConsistent && t.marks.aside(t.held['crash-consistent'] ?? '')}</> },
     ...(may('operator') ? [{ key: 'actions', title: t.backups.actions, show: actions }] : []),
   ];
   return <Table label={`${t.pages.backups}${t.marks.colon}${label}`} columns={columns} rows={backups} id={backupPath} text={({ name, id, takenAt }) => `${name} ${id} ${takenAt}`} sortedBy="time" isDescending isPart />;

@@ -64,7 +64,7 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
   // A concurrently deleted volume stays selected, so the server reports an error instead of using another one.
   const [volume, setVolume] = useState(choices[0]);
   const [typed, setName] = useState<string | null>(null);
-  const [percent, setPercent] = useState('20');
+  const [percent, setPercent] = useState('100');
   const [now] = useState(() => new Date());
   if (!volume) {
     return null;

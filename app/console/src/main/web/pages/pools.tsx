@@ -154,6 +154,7 @@ function Details({ pool }: { pool: Located<Pool> }) {
           </Fact>
         )}
         <Fact name={t.pools.block}>{bytes(pool.unitBytes)}</Fact>
+        {pool.checksums && <Fact name={t.scrub.checksums}>{t.scrub.checksumsBuilt(pool.checksums.builtPercent)}</Fact>}
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
       <PropertiesSection name={address(pool.system, pool.path)} path={at(pool.system, 'pools', pool.uuid)} />

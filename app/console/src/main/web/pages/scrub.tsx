@@ -15,7 +15,7 @@ const MODES: Mode[] = ['check', 'repair', 'repair-copies', 'accept'];
 
 const isRisky = (mode: Mode): boolean => mode === 'repair-copies' || mode === 'accept';
 
-/** Compares a pool with the checksums in its backups. */
+/** Verifies the data of a pool, and repairs it. */
 export function ScrubPool({ pool }: { pool: Located<Pool> }) {
   const { t } = useMessages();
   return pool.capabilities.includes('scrub') && <Opener label={t.scrub.action} dialog={(onClose) => <ScrubDialog pool={pool} onClose={onClose} />} />;

@@ -156,7 +156,8 @@ function textOf({ system, path, origin, policy, tags }: Located<Volume>): string
   return [`${system}:${path}`, origin, policy, ...tags].join(' ');
 }
 
-/** The kind to display: a copy that cannot be relied on must not look like a snapshot. */
+/** The kind to display: a volume that cannot be relied on must not look like any other. */
 export function kindOf(volume: Volume): string {
-  return volume.isIncompleteCopy ? 'incomplete' : volume.isDivergedCopy ? 'diverged' : volume.kind;
+  const marks = { incomplete: volume.isIncompleteCopy, damaged: volume.isDamaged, diverged: volume.isDivergedCopy, 'crash-consistent': volume.isCrashConsistent };
+  return Object.entries(marks).find(([, applies]) => applies)?.[0] ?? volume.kind;
 }

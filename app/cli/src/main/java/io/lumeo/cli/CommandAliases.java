@@ -20,7 +20,8 @@ final class CommandAliases {
       # Unix commands and their options. Sizes always have units, so -h is ignored.
       df|du -h|-sh                       =
       du|list|volumes                    = volume list
-      df|status|pools                    = pool list
+      df|pools                           = pool list
+      status                             = pool list --check
       ls                                 = volume ls
       rm                                 = volume rm
       mv                                 = volume rename

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// volumes, has a row per item, whose first column names the list.
 final class CsvWriter {
   private static final String PART = "part";
+  private static final Pattern FORMULA = Pattern.compile("[\\t\\r]|\\s*[=+\\-@].", Pattern.DOTALL);
 
   private CsvWriter() {}
 
@@ -30,7 +32,7 @@ final class CsvWriter {
     var columns = columns(rows);
     var text = new StringBuilder();
     if (withHeader && !rows.isEmpty()) {
-      text.append(line(columns));
+      text.append(line(columns.stream().map(CsvWriter::cell).toList()));
     }
     for (var row : rows) {
       text.append(line(columns.stream().map(column -> cell(row.get(column))).toList()));
@@ -98,7 +100,13 @@ final class CsvWriter {
         .toList();
   }
 
+  /// Puts an apostrophe before text that a spreadsheet would run as a formula.
   private static String cell(@Nullable Object value) {
+    var text = text(value);
+    return value instanceof Number || !FORMULA.matcher(text).lookingAt() ? text : "'" + text;
+  }
+
+  private static String text(@Nullable Object value) {
     return switch (value) {
       case null -> "";
       case List<?> items

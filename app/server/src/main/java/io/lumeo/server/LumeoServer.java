@@ -132,6 +132,7 @@ public final class LumeoServer implements AutoCloseable {
     try {
       if (pool.isPresent()) {
         supervisor.supervise("NBD socket", pool.get()::restoreSocket);
+        supervisor.supervise("external origin", pool.get().originMonitor()::check);
         var tcp = supervisor.supervise("NBD listener", pool.get()::listenOnTcp);
         if (isFirstStart) {
           tcp.requireFirstRun();

@@ -1,6 +1,5 @@
 package io.lumeo.server;
 
-import io.lumeo.block.BlockDevice;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
@@ -17,6 +16,7 @@ import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import io.lumeo.storage.property.PropertyTags;
+import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -153,7 +153,8 @@ public final class PoolNbdExports implements NbdExportProvider {
           reconnects ? volumes.openReconnecting(volume.id()) : volumes.open(volume.id()),
           grant == null ? description(volume) : "volume",
           grant,
-          Optional.of(volumes.uuid(volume)));
+          Optional.of(volumes.uuid(volume)),
+          VolumeTags.isEncrypted(tags) && !VolumeTags.isIncompleteCopy(tags));
     } catch (IOException | RuntimeException e) {
       leave(volume.id());
       throw e;
@@ -306,14 +307,23 @@ public final class PoolNbdExports implements NbdExportProvider {
       PoolNbdExports owner,
       ThinDeviceId id,
       String name,
-      BlockDevice device,
+      ThinDevice device,
       String description,
       @Nullable NbdGrant grant,
-      Optional<String> uuid)
+      Optional<String> uuid,
+      boolean mayBeEncrypted)
       implements NbdExport {
     @Override
     public VolumeHolders holders() {
       return owner.volumes.holders().get(id);
+    }
+
+    @Override
+    public void expectReconnects() throws IOException {
+      if (!readOnly()) {
+        owner.volumes.openReconnecting(id).close(); // starts the pool's mapping log
+        device.surviveRestarts();
+      }
     }
 
     @Override

@@ -464,7 +464,17 @@ public final class ServedPool implements Closeable {
     }
   }
 
+  ExternalOriginMonitor originMonitor() {
+    return new ExternalOriginMonitor(volumes);
+  }
+
+  /// Sets what runs when a read or scrub finds new damage. It must not block.
+  void setDamageListener(Runnable listener) {
+    volumes.damage().setListener(listener);
+  }
+
   /// The pool, as the commands and resources see it.
+
   PoolHandle volumes() {
     return service;
   }

@@ -169,11 +169,21 @@ public final class ServerAgentRuntime implements Closeable {
                     : Agent.open(file, dependencies),
             new SighupHandler());
     try {
-      return new ServerAgentRuntime(file, agent, monitoring.get(), events, secrets);
+      var runtime = new ServerAgentRuntime(file, agent, monitoring.get(), events, secrets);
+      pool.ifPresent(served -> served.setDamageListener(runtime::pollPools));
+      return runtime;
     } catch (IOException | RuntimeException e) {
       agent.close();
       throw e;
     }
+  }
+
+  /// A poll raises the alert and starts the repair. This runs in a client's read, so it does not
+  /// ask the file system which of the directories is the served one.
+  private void pollPools() {
+    configuration().hosts().stream()
+        .filter(host -> host.location().selectingDirectory().isPresent())
+        .forEach(host -> agent.requestPoll(host.name()));
   }
 
   /// Monitors the agent's polls, and serves REST too.

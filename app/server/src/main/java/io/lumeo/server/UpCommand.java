@@ -21,6 +21,7 @@ import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.PoolDirectoryLocator;
+import io.lumeo.service.environment.PoolLocationRecord;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
@@ -162,6 +163,8 @@ final class UpCommand implements Callable<Integer> {
       directory = PoolDirectoryLocator.defaultDirectory(environment.variables());
     }
     PoolDirectoryLocator.rejectCluster(directory);
+    var location = new PoolLocationRecord(poolFiles(), environment);
+    var replacement = location.check(); // before the log creates the directory
     var agent =
         format.isReadOnly()
             ? ServerAgentRuntime.Factory.none()
@@ -169,6 +172,8 @@ final class UpCommand implements Callable<Integer> {
                 new PoolDirectoryConfig(directory).file(), true, environment, supervisor);
     try (var log = ServerLog.begin(verbose ? null : directory);
         var server = LumeoServer.start(options(), agent, supervisor)) {
+      location.store();
+      replacement.ifPresent(warning -> output.write("warning: " + warning));
       supervisor.supervise("log", log::check).awaitFirstRun();
       serveUntilStopped(
           server, agent, new StartupBanner(server, directory).text(), supervisor, output);
@@ -185,6 +190,13 @@ final class UpCommand implements Callable<Integer> {
     var rest =
         ServerOptions.address(
             settings.tls().isPresent() ? "127.0.0.1:0" : settings.listen().toString());
+    var location =
+        settings
+            .pool()
+            .map(it -> new PoolLocationRecord(PoolFiles.in(it.directory()), environment));
+    if (location.isPresent()) {
+      location.get().check().ifPresent(warning -> output.write("warning: " + warning));
+    }
     try (var log = ServerLog.begin(null);
         var server =
             settings.pool().isPresent()
@@ -193,6 +205,7 @@ final class UpCommand implements Callable<Integer> {
                     monitor,
                     supervisor)
                 : LumeoServer.start(read.state(), rest, monitor, supervisor)) {
+      location.ifPresent(PoolLocationRecord::store);
       supervisor.supervise("log", log::check);
       serveUntilStopped(
           server, monitor, StartupBanner.addresses(server, settings.names()), supervisor, output);
@@ -287,12 +300,18 @@ final class UpCommand implements Callable<Integer> {
   private ServerOptions options() throws IOException {
     return new ServerOptions(
         directory,
-        fileOptions.paths().isSpecified() ? fileOptions.paths().files() : PoolFiles.in(directory),
+        poolFiles(),
         format,
         firstVolume,
         firstVolumeSize.bytes(),
         listen.nbd(directory),
         listen.rest());
+  }
+
+  private PoolFiles poolFiles() throws IOException {
+    return fileOptions.paths().isSpecified()
+        ? fileOptions.paths().files()
+        : PoolFiles.in(directory);
   }
 
   private void print(String line) {

@@ -82,7 +82,7 @@ class ClusterVolumesTest {
     assertThat(cluster.lumeo("cluster extents db")).containsPattern("^ *SLOT +EXTENT ");
     assertThat(cluster.lumeo("volume export db"))
         .startsWith("nbd+unix:///db?socket=" + cluster.nodes().layout().directory().nbdSocket())
-        .contains("file.reconnect-delay=600", "<reconnect delay='600'/>");
+        .contains("file.reconnect-delay=2147483647", "<reconnect delay='600'/>");
     assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
   }
 

@@ -205,6 +205,13 @@ final class DependencyFaultRig implements Closeable {
       Files.writeString(target.resolve("more.yaml"), "reports: []\n");
       Files.createSymbolicLink(file().resolveSibling("conf.d"), target);
     }
+    if (dependency == ServerDependency.EXTERNAL_ORIGIN) {
+      Files.write(directory.resolve(dependency.file), new byte[1 << 20]);
+      lumeo(
+          "volume create child 1M --external-origin DIR/%s --dir DIR/pool"
+              .formatted(dependency.file));
+    }
+
     if (dependency == OTHER_SYSTEM) {
       lumeo("pool create --dir DIR/other --data-size 8M --meta-size 1M");
     }

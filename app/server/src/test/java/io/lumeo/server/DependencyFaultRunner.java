@@ -206,6 +206,9 @@ final class DependencyFaultRunner {
                                   + "|BackupFailed|HostDown|ChannelFailing|AuditLogBroken")
                           .asPredicate()));
       until("a warning by status", () -> prints("pool list", name + ".* is failing"));
+      until(
+          "a failing status",
+          () -> LumeoInProcess.run("status --dir DIR", rig.pool()).exitCode() != 0);
       until("a problem in doctor", () -> prints("doctor", "(CRITICAL|WARNING) +" + name));
     }
 

@@ -57,6 +57,7 @@ class HostileDirectoryIT {
           entry("pool.meta", List.of(UP, UP + " --read-only", LIST, CHANGE, CHECK, DUMP, REPAIR)),
           entry("pool.data", List.of(UP, LIST, CHANGE, REPAIR, "pool create --dir DIR")),
           entry("pool.catalog", List.of(UP, UP + " --read-only", LIST, CHANGE, REPAIR)),
+          entry("pool.catalog.checksums", List.of(UP, UP + " --read-only", LIST, CHANGE)),
           entry("server.json", List.of(UP, LIST, CHANGE, CHECK, DUMP, REPAIR, MOUNT)),
           entry("token", List.of(UP)),
           entry("lumeo.log", List.of(UP)),

@@ -881,7 +881,8 @@ class LumeoServerTest extends LumeoServerTestBase {
 
     try (var files = Files.list(directory)) {
       assertThat(files.map(file -> file.getFileName().toString()))
-          .containsExactlyInAnyOrder("pool.meta", "pool.data", "pool.catalog", "token");
+          .containsExactlyInAnyOrder(
+              "pool.meta", "pool.data", "pool.catalog", "pool.catalog.checksums", "token");
     }
   }
 

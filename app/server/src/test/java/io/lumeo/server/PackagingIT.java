@@ -96,7 +96,7 @@ class PackagingIT {
   /// The network-facing service needs neither devices nor privileges.
   @Test
   void theServerCanDoNothingButServe() throws IOException, InterruptedException {
-    checkExposure(SERVER, 15);
+    checkExposure(SERVER, 17);
     assertThat(Files.readString(SERVER))
         .contains("lumeo up --config /etc/lumeo/lumeo.yaml")
         .contains("User=lumeo");

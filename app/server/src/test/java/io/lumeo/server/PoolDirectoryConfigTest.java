@@ -38,6 +38,22 @@ class PoolDirectoryConfigTest {
   }
 
   @Test
+  void configurationOfAnOlderPoolIsHiddenFromOtherUsers(@TempDir Path pool) throws Exception {
+    var config = new PoolDirectoryConfig(pool);
+    config.read();
+    var included = Files.createDirectories(pool.resolve("conf.d"));
+    Files.setPosixFilePermissions(included, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Files.setPosixFilePermissions(config.file(), PosixFilePermissions.fromString("rw-r--r--"));
+
+    config.read();
+
+    assertThat(Files.getPosixFilePermissions(config.file()))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    assertThat(Files.getPosixFilePermissions(included))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+  }
+
+  @Test
   void commandsAreRecordedInTheirPoolWhereverItIsAndHoweverItIsNamed(@TempDir Path parent)
       throws Exception {
     var first = parent.resolve("first");

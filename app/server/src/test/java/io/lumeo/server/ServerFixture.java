@@ -284,7 +284,8 @@ final class ServerFixture implements AutoCloseable {
   ///
   /// @return the values of the `{…}` path parameters
   Map<String, String> populate() throws IOException, InterruptedException {
-    var pool = String.valueOf(first(awaitSome("/api/v1/systems/local/pools")).get("name"));
+    var served = first(awaitSome("/api/v1/systems/local/pools"));
+    var pool = String.valueOf(served.get("name"));
     var uuid = makeVolume("db");
     makeVolume("old");
     create("DELETE", "/api/v1/systems/local/volumes/old", "");
@@ -314,6 +315,7 @@ final class ServerFixture implements AutoCloseable {
     awaitSome("/api/v1/forecasts");
     var names = new HashMap<String, String>();
     names.put("pool", pool);
+    names.put("poolUuid", String.valueOf(served.get("uuid")));
     names.put("object", pool);
     names.put("volume", "db");
     names.put("uuid", uuid);

@@ -32,10 +32,15 @@ final class ValidRequests {
     this.unused = new HashSet<>(particulars.keySet());
   }
 
-  /// Returns the path without a query. Trash paths use a different volume.
+  /// Returns the path without a query. Trash paths use a different volume, and checksums belong to
+  /// the pool.
   String path(Operation operation) {
     return fill(
-        operation.path().replace("/trash/{volume}", "/trash/{removed}"), ValidRequests::encoded);
+        operation
+            .path()
+            .replace("/trash/{volume}", "/trash/{removed}")
+            .replaceFirst("\\{uuid}(?=/(verify|confirm)$)", "{poolUuid}"),
+        ValidRequests::encoded);
   }
 
   /// Returns the query string including `?`, or an empty string.

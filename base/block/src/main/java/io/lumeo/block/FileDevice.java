@@ -8,6 +8,8 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -46,6 +48,9 @@ public final class FileDevice implements BlockDevice {
 
   /// The kernel reads no more than a device's readahead for one advice; this is its default.
   private static final long PREFETCH_BYTES = 128 << 10;
+
+  /// Twice the longest tick of the clock from which the kernel takes the times of files.
+  private static final Duration TIMESTAMP_TICK = Duration.ofMillis(20);
 
   private static final int TYPE_MASK = 0170000;
   private static final int REGULAR_FILE = 0100000;
@@ -513,6 +518,20 @@ public final class FileDevice implements BlockDevice {
   /// @throws IOException if the device is closed
   public FileTime modificationTime() throws IOException {
     return descriptor.modificationTime();
+  }
+
+  /// Returns a text that differs after any process has modified or replaced the file. It is empty
+  /// right after a change, because a second one in the same tick of the kernel's clock would not
+  /// show.
+  ///
+  /// @param now the time of the system's clock
+  /// @throws IOException if the device is closed
+  public Optional<String> changeStamp(Instant now) throws IOException {
+    var found = descriptor.attributes("ino,size,ctime");
+    var changed = ((FileTime) Objects.requireNonNull(found.get("ctime"))).toInstant();
+    return Duration.between(changed, now).abs().compareTo(TIMESTAMP_TICK) < 0
+        ? Optional.empty()
+        : Optional.of(found.get("ino") + "/" + found.get("size") + "/" + changed);
   }
 
   private void checkNoFailedFlush() throws StorageException.Unavailable {

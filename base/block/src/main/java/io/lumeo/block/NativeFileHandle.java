@@ -11,6 +11,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
@@ -267,6 +268,18 @@ class NativeFileHandle {
         throw new ClosedChannelException();
       }
       return Files.getLastModifiedTime(procPath());
+    } finally {
+      end();
+    }
+  }
+
+  /// Reads attributes of the `unix` view, such as `ino,ctime`.
+  Map<String, Object> attributes(String names) throws IOException {
+    try {
+      if (!begin()) {
+        throw new ClosedChannelException();
+      }
+      return Files.readAttributes(procPath(), "unix:" + names);
     } finally {
       end();
     }

@@ -28,6 +28,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// either for a link after the check has no effect. Owners are compared by number, so that a pool
 /// opens while the user database hangs. Thread-safe.
 public final class TrustedDirectory implements Closeable {
-  /// The permissions of a secret.
+  /// The permissions of a secret, and of any file that has the names or content of volumes.
   public static final String PRIVATE = "rw-------";
 
   /// The permissions of any other file, before the umask.
@@ -421,6 +422,25 @@ public final class TrustedDirectory implements Closeable {
               directory
                   .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
                   .setOwner(owner()));
+    }
+  }
+
+  /// Takes all permissions on a file or directory from its group and from other users. Does nothing
+  /// if it is missing. Do not use it on a lock file, whose locks it would release.
+  ///
+  /// @throws IOException if it is untrusted, or the caller may not change it
+  public void makePrivate(String name) throws IOException {
+    if (!exists(name)) {
+      return;
+    }
+    var permissions = new HashSet<>(checkEntry(name).attributes().permissions());
+    if (permissions.retainAll(PosixFilePermissions.fromString("rwx------"))) {
+      run(
+          name,
+          file ->
+              directory
+                  .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
+                  .setPermissions(permissions));
     }
   }
 

@@ -4,6 +4,7 @@ import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.KeylessVolumeGuard;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param uuid the same in all snapshots, clones and backups; null in a [#placeholder]
 public record LuksHeader(int sizeBytes, @Nullable UUID uuid) {
   /// The size of the headers that Lumeo creates.
-  public static final int DEFAULT_BYTES = 2 << 20;
+  public static final int DEFAULT_BYTES = KeylessVolumeGuard.HEADER_BYTES;
 
   /// The length of the part that describes the cipher and the key slots.
   public static final int DESCRIPTOR_BYTES = 1024;
@@ -59,7 +60,7 @@ public record LuksHeader(int sizeBytes, @Nullable UUID uuid) {
   public static ByteBuffer placeholder() {
     return ByteBuffer.allocate(BlockDevice.SECTOR_BYTES)
         .putLong(offset("magic"), MAGIC_AND_VERSION)
-        .put(offset("cipher-name"), "lumeo-no-key-yet".getBytes(US_ASCII))
+        .put(offset("cipher-name"), KeylessVolumeGuard.NO_KEY_CIPHER.getBytes(US_ASCII))
         .putInt(offset("payload-offset"), DEFAULT_BYTES / BlockDevice.SECTOR_BYTES);
   }
 

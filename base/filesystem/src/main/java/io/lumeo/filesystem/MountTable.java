@@ -154,7 +154,7 @@ public final class MountTable {
   }
 
   /// The mount that has the file at a canonical path.
-  Optional<MountEntry> containing(String path) {
+  public Optional<MountEntry> containing(String path) {
     return mounts.reversed().stream()
         .filter(mount -> mount.target().equals("/") || path.startsWith(mount.target() + "/"))
         .max(Comparator.comparingInt(mount -> mount.target().length()));

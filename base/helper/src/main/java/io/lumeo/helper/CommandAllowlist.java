@@ -127,6 +127,7 @@ public final class CommandAllowlist {
       lvm vgck --config {CONFIG} --updatemetadata {NAME}
       lvm pvresize --config {CONFIG} {DEVICE}
       lvm lvchange --config {CONFIG} -kn {VOLUME}
+      lvm lvchange --config {CONFIG} -ky {VOLUME}
       lvm vgcfgrestore --config {CONFIG} -f {BACKUP} {NAME}
       dmsetup status --noflush
       dmsetup info -c --noheadings --separator {TAB} -o name,uuid

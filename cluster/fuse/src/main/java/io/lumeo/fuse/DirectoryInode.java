@@ -30,11 +30,10 @@ final class DirectoryInode extends Inode {
     return new InodeStat(id, true, 0, attributes, true);
   }
 
-  /// The root has no marker: its attributes last as long as the mount.
   @Override
   synchronized void updateAttributes(UnaryOperator<InodeAttributes> change) throws IOException {
     var changed = change.apply(attributes);
-    if (id != InodeTable.ROOT && !changed.equals(attributes)) {
+    if (!changed.equals(attributes)) {
       writeMarker(changed, FilePrecondition.NONE);
     }
     attributes = changed;
@@ -45,6 +44,10 @@ final class DirectoryInode extends Inode {
     if (marker != null) {
       attributes = InodeAttributes.of(marker);
     }
+  }
+
+  synchronized void loadMarker() throws IOException {
+    setMarker(storedMarker());
   }
 
   /// Ensures that the directory survives the deletion of its contents.
@@ -65,11 +68,24 @@ final class DirectoryInode extends Inode {
   /// Preserves the marker's content, if an S3 client gave it any.
   private void writeMarker(InodeAttributes wanted, FilePrecondition precondition)
       throws IOException {
-    var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
+    var old = storedMarker();
     marker =
         old == null
             ? files.put(
-                path, InputStream.nullInputStream(), 0, wanted.mergeInto(Map.of()), precondition)
-            : files.copy(old.id(), path, wanted.mergeInto(old.metadata()), precondition);
+                markerPath(),
+                InputStream.nullInputStream(),
+                0,
+                wanted.mergeInto(Map.of()),
+                precondition)
+            : files.copy(old.id(), markerPath(), wanted.mergeInto(old.metadata()), precondition);
+  }
+
+  private @Nullable FileVersion storedMarker() throws IOException {
+    return files.head(markerPath()).filter(file -> !file.deleteMarker()).orElse(null);
+  }
+
+  /// The path of the cluster's root is empty, which that of a file cannot be.
+  private String markerPath() {
+    return path.isEmpty() ? "/" : path;
   }
 }

@@ -35,6 +35,7 @@ final class FuseDirectoryTree {
   private final FuseStreamingUploader uploads;
   private final InstantSource clock;
   private final InodeTable nodes = new InodeTable();
+  private final DirectoryInode root;
   private final ReadWriteLock paths = new ReentrantReadWriteLock();
   private final Supplier<Collection<OpenFileHandle>> openFiles;
 
@@ -51,7 +52,13 @@ final class FuseDirectoryTree {
     this.uploads = uploads;
     this.clock = clock;
     this.openFiles = openFiles;
-    nodes.register(new DirectoryInode(InodeTable.ROOT, prefix, files, clock.instant()));
+    this.root = new DirectoryInode(InodeTable.ROOT, prefix, files, clock.instant());
+    nodes.register(root);
+  }
+
+  /// The kernel never looks the root up.
+  void loadRoot() throws IOException {
+    root.loadMarker();
   }
 
   Inode node(long id) throws FuseException {

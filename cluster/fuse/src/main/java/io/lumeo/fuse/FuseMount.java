@@ -33,7 +33,8 @@ public final class FuseMount implements Closeable {
   /// The largest write plus its headers.
   private static final int REQUEST_BYTES = FuseReplyEncoder.MAX_WRITE_BYTES + 4096;
 
-  private static final String OPTIONS = "fsname=lumeo,subtype=lumeo,default_permissions";
+  private static final String OPTIONS =
+      "fsname=lumeo,subtype=lumeo,nosuid,nodev,default_permissions";
 
   private final Path directory;
   private final FuseDevice device;
@@ -62,6 +63,7 @@ public final class FuseMount implements Closeable {
     session =
         new FuseRequestHandler(
             files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
+    session.loadRoot();
     device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
   }
 

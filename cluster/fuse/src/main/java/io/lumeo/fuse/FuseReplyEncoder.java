@@ -6,10 +6,13 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 
 /// Encodes replies for version 7.31 of `linux/fuse.h`.
 ///
-/// @param user the UID that owns every file; `group` is the GID
+/// @param user the UID of the mount's user. Only root sees stored owners, which would lock any
+///   other user out of their own mount
+/// @param group the GID of the files without a stored one
 @SuppressWarnings("ByteBufferBackingArray") // all buffers are allocated here, unsliced
 record FuseReplyEncoder(int user, int group) {
   static final int MAX_WRITE_BYTES = 1 << 20;
@@ -122,19 +125,23 @@ record FuseReplyEncoder(int user, int group) {
 
   /// Appends `fuse_attr`. A link count of 1 tells `find` not to rely on it for directories.
   private byte[] attr(ByteBuffer out, InodeStat status) {
-    var time = status.attributes().modifiedAt();
+    var attributes = status.attributes();
+    var time = attributes.modifiedAt();
+    var accessed = Objects.requireNonNullElse(attributes.accessedAt(), time);
     long seconds = time.getEpochSecond();
     int nanos = time.getNano();
     out.putLong(status.node()).putLong(status.sizeBytes());
     out.putLong(Math.ceilDiv(status.sizeBytes(), 512));
-    out.putLong(seconds)
+    out.putLong(accessed.getEpochSecond())
         .putLong(seconds)
         .putLong(seconds)
-        .putInt(nanos)
+        .putInt(accessed.getNano())
         .putInt(nanos)
         .putInt(nanos);
-    out.putInt((status.directory() ? S_IFDIR : S_IFREG) | status.attributes().permissions());
-    return out.putInt(1).putInt(user).putInt(group).putInt(0).putInt(MAX_WRITE_BYTES).array();
+    out.putInt((status.directory() ? S_IFDIR : S_IFREG) | attributes.permissions());
+    out.putInt(1).putInt(user == 0 ? Objects.requireNonNullElse(attributes.user(), 0) : user);
+    out.putInt(Objects.requireNonNullElse(attributes.group(), group));
+    return out.putInt(0).putInt(MAX_WRITE_BYTES).array();
   }
 
   private static ByteBuffer allocate(int bytes) {

@@ -20,7 +20,10 @@ final class FuseRequestHandler {
   private static final int O_APPEND = 0x400;
   private static final int RENAME_NOREPLACE = 1;
   private static final int FATTR_MODE = 1;
+  private static final int FATTR_UID = 1 << 1;
+  private static final int FATTR_GID = 1 << 2;
   private static final int FATTR_SIZE = 1 << 3;
+  private static final int FATTR_ATIME = 1 << 4;
   private static final int FATTR_MTIME = 1 << 5;
   private static final int FATTR_FH = 1 << 6;
 
@@ -54,6 +57,11 @@ final class FuseRequestHandler {
     this.processes = processes;
     this.replies = replies;
     this.warnings = warnings;
+  }
+
+  /// Reads the stored attributes of the mount's root.
+  void loadRoot() throws IOException {
+    tree.loadRoot();
   }
 
   /// Returns the encoded reply; empty if the kernel expects none.
@@ -129,16 +137,22 @@ final class FuseRequestHandler {
     }
   }
 
-  /// `fuse_setattr_in`. Owner and access time are accepted but ignored, so that `cp -a` and `tar`
-  /// succeed.
+  /// `fuse_setattr_in`.
   private byte[] setAttributes(FuseRequest in) throws IOException {
     int valid = in.u32();
     long handle = in.skip(4).u64();
     long sizeBytes = in.u64();
-    long seconds = Math.clamp(in.skip(16).u64(), -MAX_SECONDS, MAX_SECONDS);
-    int nanos = in.skip(12).u32();
+    long accessSeconds = in.skip(8).u64();
+    long modifySeconds = in.u64();
+    var accessedAt = instant(accessSeconds, in.skip(8).u32());
+    var modifiedAt = instant(modifySeconds, in.u32());
     int mode = in.skip(4).u32();
+    Integer user = in.skip(4).u32();
+    Integer group = in.u32();
     var node = tree.node(in.node());
+    if ((valid & FATTR_MODE) != 0 && node instanceof FileInode) {
+      refuseSetId(mode);
+    }
     if ((valid & FATTR_SIZE) != 0 && node instanceof FileInode file) {
       if ((valid & FATTR_FH) != 0) {
         var open = handle(openFiles, handle);
@@ -150,15 +164,28 @@ final class FuseRequestHandler {
         file.commit(writer);
       }
     }
-    if ((valid & (FATTR_MODE | FATTR_MTIME)) != 0) {
+    if ((valid & (FATTR_MODE | FATTR_UID | FATTR_GID | FATTR_ATIME | FATTR_MTIME)) != 0) {
       node.updateAttributes(old ->
           new InodeAttributes(
               (valid & FATTR_MODE) != 0 ? mode : old.permissions(),
-              (valid & FATTR_MTIME) != 0
-                  ? Instant.ofEpochSecond(seconds, nanos)
-                  : old.modifiedAt()));
+              (valid & FATTR_MTIME) != 0 ? modifiedAt : old.modifiedAt(),
+              (valid & FATTR_ATIME) != 0 ? accessedAt : old.accessedAt(),
+              (valid & FATTR_UID) != 0 ? user : old.user(),
+              (valid & FATTR_GID) != 0 ? group : old.group()));
     }
     return replies.status(node.status());
+  }
+
+  private static void refuseSetId(int mode) throws FuseException {
+    if ((mode & InodeAttributes.SET_ID_BITS) != 0) {
+      throw new FuseException(
+          Errno.EPERM,
+          "files cannot be setuid or setgid; keep such files in a volume or an archive");
+    }
+  }
+
+  private static Instant instant(long seconds, int nanos) {
+    return Instant.ofEpochSecond(Math.clamp(seconds, -MAX_SECONDS, MAX_SECONDS), nanos);
   }
 
   private void rename(FuseRequest in) throws IOException {
@@ -177,6 +204,7 @@ final class FuseRequestHandler {
   private byte[] create(FuseRequest in) throws IOException {
     int flags = in.u32();
     int mode = in.u32();
+    refuseSetId(mode);
     var open = tree.create(in.node(), in.skip(8).name(), mode, (flags & O_EXCL) != 0, processes);
     open.addWriter(in.thread());
     return replies.created(open.node.status(), add(openFiles, open), (flags & ACCESS_MODE) != 0);

@@ -18,6 +18,6 @@ abstract sealed class Inode permits FileInode, DirectoryInode {
 
   abstract InodeStat status() throws FuseException;
 
-  /// Changes permissions or time.
+  /// Changes the permissions, owner or times.
   abstract void updateAttributes(UnaryOperator<InodeAttributes> change) throws IOException;
 }

@@ -114,6 +114,36 @@ final class FakeKernel implements ProcessInspector, AutoCloseable {
         new byte[16]);
   }
 
+  /// Sets the attributes that `valid` selects to the values in the order of [#attributes].
+  void setAttributes(long node, int valid, int[] values) throws FuseException {
+    call(
+        FuseOpcode.SETATTR,
+        node,
+        valid,
+        new byte[28],
+        (long) values[3],
+        (long) values[4],
+        0L,
+        new byte[12],
+        values[0],
+        0,
+        values[1],
+        values[2],
+        0);
+  }
+
+  /// The permissions, user, group, and the seconds of the access and modification times.
+  int[] attributes(long node) throws FuseException {
+    var reply = call(FuseOpcode.GETATTR, node);
+    return new int[] {
+      reply.getInt(76) & 07777,
+      reply.getInt(84),
+      reply.getInt(88),
+      (int) reply.getLong(40),
+      (int) reply.getLong(48)
+    };
+  }
+
   /// The mode in octal, the seconds and the nanoseconds of the time.
   String modeAndTime(long node) throws FuseException {
     var reply = call(FuseOpcode.GETATTR, node);

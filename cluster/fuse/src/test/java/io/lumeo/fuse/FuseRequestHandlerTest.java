@@ -334,20 +334,61 @@ class FuseRequestHandlerTest {
   void aRenameKeepsModeTimeAndMetadataAndReplacesOnlyIfItMay() throws IOException {
     files.put("from", "new", Map.of("owner", "ann"), FilePrecondition.NONE);
     files.put("to", "old");
-    kernel.setModeAndTime(kernel.lookUp("from"), 04750, -5, 7);
+    fails(Errno.EPERM, () -> kernel.setModeAndTime(kernel.lookUp("from"), 04750, -5, 7));
+    kernel.setModeAndTime(kernel.lookUp("from"), 01750, -5, 7);
     fails(Errno.EEXIST, () -> kernel.call(RENAME2, ROOT, ROOT, 1, 0, "from", "to"));
     kernel.call(RENAME, ROOT, ROOT, "from", "to");
 
     assertThat(files.all()).isEqualTo(Map.of("to", "new"));
     assertThat(files.head("to").orElseThrow().metadata()).containsEntry("owner", "ann");
-    assertThat(kernel.modeAndTime(kernel.lookUp("to"))).isEqualTo("100750 -5 7");
+    assertThat(kernel.modeAndTime(kernel.lookUp("to"))).isEqualTo("101750 -5 7");
   }
 
   @Test
   void untrustedMetadataIsSanitized() throws IOException {
-    files.put("f", "", Map.of("mode", "46755", "mtime", "1e999999999"), FilePrecondition.NONE);
+    files.put(
+        "f",
+        "",
+        Map.of("mode", "46755", "mtime", "1e999999999", "uid", "4294967295", "gid", "-1"),
+        FilePrecondition.NONE);
 
     assertThat(kernel.modeAndTime(kernel.lookUp("f"))).isEqualTo("100755 0 0");
+    assertThat(kernel.attributes(kernel.lookUp("f"))).containsExactly(0755, 0, 0, 0, 0);
+  }
+
+  @SeededTest(seeds = 10)
+  void everyAttributeThatIsAcceptedIsSeenByTheNextMount(Random random) throws IOException {
+    int[] flags = {1, 2, 4, 16, 32};
+    files.put("file", "text");
+    files.put("directory/file", "");
+    for (var name : List.of("", "file", "directory", "new")) {
+      var writer = name.equals("new") ? kernel.create(name, 0) : null;
+      long node = name.isEmpty() ? ROOT : writer != null ? writer.node() : kernel.lookUp(name);
+      var expected = new int[flags.length];
+      for (int step = 0; step < 10; step++) {
+        var values = random.ints(flags.length).toArray();
+        values[0] &= name.equals("file") || writer != null ? 01777 : 07777;
+        int valid = 0;
+        for (int i = 0; i < flags.length; i++) {
+          if (step == 0 || random.nextBoolean()) {
+            valid |= flags[i];
+            expected[i] = values[i];
+          }
+        }
+        kernel.setAttributes(node, valid, values);
+        assertThat(kernel.attributes(node)).isEqualTo(expected);
+      }
+      if (writer != null) {
+        kernel.send(FLUSH, writer);
+      }
+
+      try (var next = new FakeKernel(files.store(), "")) {
+        next.session.loadRoot();
+        assertThat(next.attributes(name.isEmpty() ? ROOT : next.lookUp(name)))
+            .as(name)
+            .isEqualTo(expected);
+      }
+    }
   }
 
   @Test

@@ -131,6 +131,7 @@ class DeviceFaultsTest {
     assertThat(plan("main/files-night", MaintenanceTask.AUTOACTIVATE))
         .isEqualTo("lvchange -kn main/files-night");
     assertThat(plan("main/files", MaintenanceTask.AUTOACTIVATE)).isEmpty();
+    assertThat(plan("main/files", MaintenanceTask.SKIP)).isEqualTo("lvchange -ky main/files");
     assertThatThrownBy(() -> plan("main/files", MaintenanceTask.MONITOR))
         .hasMessageContaining("cannot monitor");
     assertThatThrownBy(() -> plan("main/over-snap", MaintenanceTask.MONITOR))

@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.iostat.IoSample;
@@ -223,7 +224,25 @@ public class PoolHandle implements Closeable {
         metadata
             .map(disk -> backingFile(volumes.files().metadata(), disk, maxMetadataBytes))
             .orElse(null),
-        new Pool.IoErrors(errors.reads(), errors.writes(), errors.flushes(), errors.last()));
+        new Pool.IoErrors(errors.reads(), errors.writes(), errors.flushes(), errors.last()),
+        volumes.damage().hasUnreadableData(),
+        checksumStatus(),
+        volumes.volumesWithHungOrigin());
+  }
+
+  private ChecksumStatus checksumStatus() {
+    var checksums = volumes.checksums().orElse(null);
+    if (checksums == null) {
+      return ChecksumStatus.UNAVAILABLE;
+    }
+    var coverage = checksums.coverage();
+    var state =
+        switch (coverage.state()) {
+          case BUILDING -> ChecksumStatus.State.BUILDING;
+          case UNCONFIRMED -> ChecksumStatus.State.UNCONFIRMED;
+          case COMPLETE -> ChecksumStatus.State.COMPLETE;
+        };
+    return new ChecksumStatus(state, checksums.builtPercent(), coverage.builtBytes());
   }
 
   List<VolumeDamage> damage(ThinVolume volume) {

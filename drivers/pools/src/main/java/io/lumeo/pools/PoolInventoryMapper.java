@@ -141,6 +141,7 @@ final class PoolInventoryMapper {
         && Objects.equals(state.exportAddress(), earlier.state.exportAddress())
         && state.clients().equals(earlier.state.clients())
         && health.equals(earlier.health)
+        && state.pool().hungOrigins().equals(earlier.state.pool().hungOrigins())
         && damage.equals(earlier.damage);
   }
 
@@ -177,7 +178,7 @@ final class PoolInventoryMapper {
         pool.sequence(),
         autoExtend(pool),
         new TreeSet<>(),
-        pool.health().isOk() && (state.index().totals().damaged() > 0 || !damagedRanges.isEmpty())
+        pool.health().isOk() && (state.index().totals().damaged() > 0 || pool.hasUnreadableData())
             ? new HealthStatus(HealthStatus.State.WARNING, "the pool has damaged data")
             : pool.health(),
         capabilities(),
@@ -186,7 +187,8 @@ final class PoolInventoryMapper {
         null,
         pool.dataFile(),
         pool.metadataFile(),
-        pool.ioErrors());
+        pool.ioErrors(),
+        pool.checksums());
   }
 
   private static SpaceUsage metadata(PoolSummary pool) {
@@ -281,6 +283,12 @@ final class PoolInventoryMapper {
   }
 
   private HealthStatus health(ThinVolume volume) {
+    if (health.isOk() && state.pool().hungOrigins().contains(volume.id())) {
+      return new HealthStatus(
+          HealthStatus.State.FAILED,
+          "its external origin %s does not respond; check that disk or mount"
+              .formatted(volume.externalOrigin()));
+    }
     var found = damagedRanges.get(volume.id());
     return found == null || !health.isOk()
         ? health

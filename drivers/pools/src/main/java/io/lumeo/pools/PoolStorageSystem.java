@@ -27,6 +27,7 @@ import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -44,6 +45,7 @@ import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.volume.ChecksumManager;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.Closeable;
 import java.io.IOException;
@@ -446,6 +448,38 @@ public final class PoolStorageSystem
   }
 
   @Override
+  public VerifiedStep verify(String pool, long offset, long maxBytes) throws StorageException {
+    return withPool(open -> {
+      var step = checksumsOf(open, pool).scrub(offset, maxBytes);
+      var totals = step.totals();
+      return new VerifiedStep(
+          step.nextOffset() < 0 ? null : step.nextOffset(),
+          totals.verifiedBytes(),
+          totals.damagedBytes(),
+          totals.uncheckedBytes(),
+          totals.unlistedBytes());
+    });
+  }
+
+  @Override
+  public void confirmChecksums(String pool) throws StorageException {
+    var _ =
+        withPool(open -> {
+          checksumsOf(open, pool).confirm();
+          return true;
+        });
+  }
+
+  private ChecksumManager checksumsOf(PoolHandle open, String pool) throws StorageException {
+    PoolChangeValidator.requirePool(readState(open), pool);
+    return open.volumes()
+        .checksums()
+        .orElseThrow(() ->
+            new StorageException.Unsupported(
+                "the pool has no checksums, because their file could not be written; check its disk, and open it again"));
+  }
+
+  @Override
   public boolean repair(String volume, DataRepair repair) throws StorageException {
     return changePool(_ -> repairRange(volume, repair));
   }
@@ -463,6 +497,9 @@ public final class PoolStorageSystem
       });
     }
     var good = MemorySegment.ofArray(repair.data());
+    if (repair.damaged().equals(DataChecksums.MISMATCHING)) {
+      return withDevice(volume, "repair", device -> device.heal(repair.offset(), good) > 0);
+    }
     ThinDevice.DamageCheck check =
         (data, offset) -> {
           var range = List.of(new VolumeRange(offset, good.byteSize()));

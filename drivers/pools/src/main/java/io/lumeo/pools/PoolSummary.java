@@ -4,10 +4,13 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolStatus;
+import io.lumeo.thin.ThinDeviceId;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// A pool at one moment, without its volumes.
@@ -15,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param name that of its metadata file without `.meta`
 /// @param changeCount of its catalog
 /// @param dataFile null for a block device, like `metadataFile`
+/// @param hungOrigins the volumes whose external origins do not answer
 record PoolSummary(
     String name,
     String uuid,
@@ -23,7 +27,10 @@ record PoolSummary(
     PoolOptions options,
     @Nullable BackingFile dataFile,
     @Nullable BackingFile metadataFile,
-    Pool.IoErrors ioErrors) {
+    Pool.IoErrors ioErrors,
+    boolean hasUnreadableData,
+    ChecksumStatus checksums,
+    Set<ThinDeviceId> hungOrigins) {
   /// With less than this, a disk is full: file systems refuse writes before they reach zero, and
   /// the audit log's reserve is released in smaller steps.
   private static final long MIN_DISK_FREE_BYTES = 1 << 20;

@@ -1154,7 +1154,17 @@ class PoolStorageSystemTest {
             0);
     var pool =
         new PoolSummary(
-            now.name(), now.uuid(), 0, status, now.options(), null, null, now.ioErrors());
+            now.name(),
+            now.uuid(),
+            0,
+            status,
+            now.options(),
+            null,
+            null,
+            now.ioErrors(),
+            false,
+            now.checksums(),
+            Set.of());
     var inventory =
         new PoolInventoryMapper(
                 new PoolState(

@@ -258,6 +258,14 @@ public final class DiskSpaceMap {
     return dropped.contains(bitmap, entry) || sealedDropped.contains(bitmap, entry);
   }
 
+  /// Returns the reference count of a block, or 3 if it is higher. Thread-safe.
+  ///
+  /// @throws StorageException.Damaged if the block is out of range or its bitmap is damaged
+  public int cappedCount(long block) throws IOException {
+    requireExisting(block, block + 1);
+    return storedCount((int) (block / ENTRIES), (int) (block % ENTRIES));
+  }
+
   /// Reads a bitmap entry concurrently with the writer. The bitmap may be shadowed and move during
   /// the read, so the result or error is valid only if its location is unchanged afterwards.
   private int storedCount(int bitmap, int entry) throws IOException {
@@ -448,8 +456,14 @@ public final class DiskSpaceMap {
   public void claim(long block) throws IOException {
     int bitmap = (int) (block / ENTRIES);
     int entry = (int) (block % ENTRIES);
+    var bytes = shadow(bitmap);
+    if (SpaceMapBitmap.get(bytes, entry) != 0) {
+      throw new StorageException.Damaged(
+          "cannot map data block %d: it already has %d references".formatted(block, count(block)),
+          Remedy.manual("check the metadata"));
+    }
     reserved.removeIfPresent(bitmap, entry);
-    claim(shadow(bitmap), bitmap, entry);
+    claim(bytes, bitmap, entry);
   }
 
   /// Returns a reserved block to the allocator.

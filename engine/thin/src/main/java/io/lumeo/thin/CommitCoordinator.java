@@ -1,6 +1,5 @@
 package io.lumeo.thin;
 
-import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
@@ -63,6 +62,7 @@ final class CommitCoordinator {
   private final DiskSpaceWaiter disk;
   private final PoolState pool;
   private final FreeSpaceManager space;
+  private final ChecksumCoordinator checksums;
   private final PoolClock clock;
 
   /// Allocated in advance, for a lack of memory.
@@ -78,6 +78,12 @@ final class CommitCoordinator {
 
   /// The log's position at the last seal. Guarded by the commit lock.
   private long sealedPosition;
+
+  /// Whether the running transaction makes blocks shared. Guarded by the metadata lock.
+  private boolean sharesBlocks;
+
+  /// The same for the sealed one. Guarded by the commit lock.
+  private boolean sealedSharesBlocks;
 
   /// The sealed transaction that a shortage has left unwritten. Set under the commit lock.
   private volatile PoolMetadata.@Nullable SealedCommit unwritten;
@@ -110,7 +116,13 @@ final class CommitCoordinator {
   private boolean scheduled;
   private boolean scheduledEarly;
 
-  CommitCoordinator(PoolState pool, FreeSpaceManager space, DiskSpaceWaiter disk, PoolClock clock) {
+  CommitCoordinator(
+      PoolState pool,
+      FreeSpaceManager space,
+      DiskSpaceWaiter disk,
+      ChecksumCoordinator checksums,
+      PoolClock clock) {
+    this.checksums = checksums;
     this.disk = disk;
     this.pool = pool;
     this.space = space;
@@ -127,6 +139,11 @@ final class CommitCoordinator {
     if (!dataDirty) {
       dataDirty = true;
     }
+  }
+
+  /// Makes the next commit sync the checksums first. Needs the metadata lock.
+  void onSharing() {
+    sharesBlocks = true;
   }
 
   // Scheduled commits; all under the metadata lock
@@ -230,7 +247,7 @@ final class CommitCoordinator {
 
   /// Makes the completed data writes durable. Concurrent callers share a flush. A failed one is not
   /// repeated, because the next could succeed without the lost writes.
-  private void flushData() throws IOException {
+  void flushData() throws IOException {
     long begunBefore = dataFlushesBegun;
     dataFlushLock.lock();
     try {
@@ -454,6 +471,9 @@ final class CommitCoordinator {
     try {
       flushData();
       if (sealed != null) {
+        if (sealedSharesBlocks) {
+          checksums.sync();
+        }
         runFirstCommitHook();
         pool.log.beginCommit(sealed.superblock(), sealedPosition);
         sealed.write();
@@ -495,6 +515,8 @@ final class CommitCoordinator {
       pool.requireReadable();
       var metadata = pool.metadata();
       sealedPosition = pool.log.position();
+      sealedSharesBlocks = sharesBlocks;
+      sharesBlocks = false;
       return !pool.isBroken() && metadata.isChanged() ? pool.runOrAbort(metadata::seal) : null;
     } finally {
       pool.unlock();
@@ -523,7 +545,7 @@ final class CommitCoordinator {
   /// other commits are not delayed.
   private void discardAndRelease(PendingDiscard freed) {
     try {
-      discard(freed.blocks(), pool.data, pool.dataBlockBytes);
+      discard(freed.blocks(), pool.dataBlockBytes, pool::punch);
     } finally {
       pool.lock();
       try {
@@ -535,12 +557,19 @@ final class CommitCoordinator {
     }
   }
 
+  /// Punches out the data blocks `[begin, end)`.
+  @FunctionalInterface
+  interface BlockPuncher {
+    void punch(long begin, long end) throws IOException;
+  }
+
   /// A failure only wastes space.
-  static void discard(FreedBlockSet blocks, BlockDevice data, long blockBytes) {
+  static void discard(FreedBlockSet blocks, long blockBytes, BlockPuncher puncher) {
+    long step = Math.max(1, DISCARD_STEP_BYTES / blockBytes);
     try {
       blocks.forEachRun((begin, end) -> {
-        for (long at = begin * blockBytes; at < end * blockBytes; at += DISCARD_STEP_BYTES) {
-          data.discard(at, Math.min(DISCARD_STEP_BYTES, end * blockBytes - at));
+        for (long at = begin; at < end; at += step) {
+          puncher.punch(at, Math.min(end, at + step));
         }
       });
     } catch (IOException e) {

@@ -366,9 +366,7 @@ final class DataBlockAllocator {
   private void punch(NavigableSet<Long> blocks) {
     try {
       if (!pool.options().reserveSpace() && pool.mode() != PoolMode.FAIL) {
-        forEachRun(
-            blocks,
-            (begin, end) -> pool.data.discard(begin * blockBytes, (end - begin) * blockBytes));
+        forEachRun(blocks, pool::punch);
       }
     } catch (IOException e) {
       LOG.log(

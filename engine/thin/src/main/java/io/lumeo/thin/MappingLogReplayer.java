@@ -82,7 +82,8 @@ public record MappingLogReplayer(
           .write(store.file());
       sealed.write();
       if (options.punchesFreedBlocks()) {
-        CommitCoordinator.discard(sealed.freed(), data, blockBytes(pool));
+        CommitCoordinator.discard(
+            sealed.freed(), blockBytes(pool), (from, to) -> punch(pool, from, to));
       }
     }
     return end - base.position();
@@ -108,6 +109,11 @@ public record MappingLogReplayer(
         }
       }
     }
+  }
+
+  private void punch(PoolMetadata pool, long begin, long end) throws IOException {
+    require(pool.usedDataBlocks(begin, end) == 0, "it frees a block that is in use");
+    data.discard(begin * blockBytes(pool), (end - begin) * blockBytes(pool));
   }
 
   private boolean hasData(long offset, long lengthBytes) throws IOException {

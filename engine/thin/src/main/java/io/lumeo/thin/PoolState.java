@@ -216,6 +216,44 @@ final class PoolState {
     mode = requested;
   }
 
+  // Invariants that protect data
+
+  /// Punches out the data blocks `[begin, end)`, which must be free. Call without the lock.
+  void punch(long begin, long end) throws IOException {
+    long used;
+    lock();
+    try {
+      used = metadata.usedDataBlocks(begin, end);
+    } finally {
+      unlock();
+    }
+    if (used > 0) {
+      throw violation(
+          "cannot discard the data blocks %d to %d: %d of them are in use"
+              .formatted(begin, end - 1, used));
+    }
+    data.discard(begin * dataBlockBytes, (end - begin) * dataBlockBytes);
+  }
+
+  /// Checks that a mapped block, which is about to be overwritten, is not free for others to take.
+  void requireAllocated(PoolMetadata mapped, long dataBlock) throws IOException {
+    if (mapped.referencesTo(dataBlock) == 0) {
+      throw violation(
+          "cannot overwrite data block %d: it is mapped, but free".formatted(dataBlock));
+    }
+  }
+
+  /// Stops the pool, before a defect or damaged metadata destroys data.
+  private StorageException violation(String message) {
+    var failure =
+        new StorageException.Damaged(
+            message, RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
+    if (mode != PoolMode.READ_ONLY) {
+      fail(failure);
+    }
+    return failure;
+  }
+
   // Failure handling
 
   /// An operation whose failure may leave the transaction inconsistent.

@@ -1,16 +1,22 @@
 package io.lumeo.thin;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.IntPredicate;
 
-/// Striped locks that keep mappings stable during I/O. All virtual blocks of a pool share a fixed
-/// number of stripes.
+/// Striped locks that keep mappings stable during I/O. Each open device has a [Window] of its own,
+/// over which its virtual blocks are spread.
 ///
 /// I/O to a mapped block holds its stripe's read lock from the lookup until the transfer ends, so
 /// the data block cannot be freed, unshared or snapshotted in between. Provisioning, unsharing and
 /// discarding hold the write lock, so two concurrent first writes provision a block once. A
-/// snapshot locks all stripes that its origin can use, so later writes go to new blocks.
+/// snapshot locks all stripes of its origin, so later writes go to new blocks. No stripe is held
+/// while an external origin is read.
 ///
 /// **Lock order.** A thread holds one stripe, or acquires several in ascending order starting with
 /// none. Stripes are always acquired before the pool's commit and metadata locks.
@@ -18,35 +24,108 @@ final class StripedBlockLocks {
   /// How many stripes the blocks of one device are spread over.
   static final int WINDOW = 64;
 
-  private static final int WINDOWS = 16;
+  private final boolean sharesWindows;
 
-  private final StampedLock[] locks = new StampedLock[WINDOWS * WINDOW];
+  /// The windows that are in use, in lock order. Guarded by itself.
+  private final Map<Integer, Window> windows = new TreeMap<>();
 
-  StripedBlockLocks() {
-    Arrays.setAll(locks, i -> new StampedLock());
+  /// Held exclusively to keep new windows out while all are locked. Comes before the stripes.
+  private final StampedLock membership = new StampedLock();
+
+  /// @param sharesWindows whether all devices use the same 16 windows. That is for a datanode,
+  ///   whose devices are extents, too many for a window each
+  StripedBlockLocks(boolean sharesWindows) {
+    this.sharesWindows = sharesWindows;
   }
 
-  /// The stripe of one virtual block.
-  StampedLock of(ThinDeviceId device, long virtualBlock) {
-    return locks[window(device) + (int) (virtualBlock & (WINDOW - 1))];
+  /// Returns the window of a device, which the caller must [release][Window#release].
+  Window acquire(ThinDeviceId device) {
+    return acquire(keyOf(device));
   }
 
-  private static int window(ThinDeviceId device) {
-    return ((device.value() * 0x9E3779B9) >>> 28) * WINDOW;
+  /// Blocks all I/O to the devices until [WriteGuard#close].
+  WriteGuard lockDevices(Collection<ThinDeviceId> devices) {
+    var acquired =
+        devices.stream().map(this::keyOf).distinct().sorted().map(this::acquire).toList();
+    return new WriteGuard(acquired, _ -> true, () -> acquired.forEach(Window::release));
   }
 
-  /// Locks the virtual blocks `[begin, end)` of a device, which are at most [#WINDOW].
-  RangeGuard lockRange(ThinDeviceId device, long begin, long end, boolean exclusive) {
-    int count = (int) (end - begin);
-    int first = (int) (begin & (WINDOW - 1));
-    int wrapped = Math.max(0, first + count - WINDOW);
-    var guard = new RangeGuard(count);
-    for (int i = 0; i < count; i++) {
-      var stripe = locks[window(device) + (i < wrapped ? i : first + i - wrapped)];
-      guard.stripes[i] = stripe;
-      guard.stamps[i] = exclusive ? stripe.writeLock() : stripe.readLock();
+  /// Blocks all I/O to the pool.
+  WriteGuard lockAll() {
+    return lockEverywhere(_ -> true);
+  }
+
+  /// Blocks I/O to one virtual block of every device. Devices share a data block only at the same
+  /// virtual block.
+  WriteGuard lockBlock(long virtualBlock) {
+    return lockEverywhere(stripe -> stripe == virtualBlock % WINDOW);
+  }
+
+  private WriteGuard lockEverywhere(IntPredicate isWanted) {
+    long stamp = membership.writeLock();
+    List<Window> all;
+    synchronized (windows) {
+      all = List.copyOf(windows.values());
     }
-    return guard;
+    return new WriteGuard(all, isWanted, () -> membership.unlockWrite(stamp));
+  }
+
+  private Window acquire(int key) {
+    long stamp = membership.readLock();
+    try {
+      synchronized (windows) {
+        var window = windows.computeIfAbsent(key, Window::new);
+        window.users++;
+        return window;
+      }
+    } finally {
+      membership.unlockRead(stamp);
+    }
+  }
+
+  private int keyOf(ThinDeviceId device) {
+    return sharesWindows ? (device.value() * 0x9E3779B9) >>> 28 : device.value();
+  }
+
+  /// The stripes of one device.
+  final class Window {
+    private final int key;
+    private final StampedLock[] locks = new StampedLock[WINDOW];
+
+    /// Guarded by [#windows].
+    private int users;
+
+    private Window(int key) {
+      this.key = key;
+      Arrays.setAll(locks, _ -> new StampedLock());
+    }
+
+    /// The stripe of one virtual block.
+    StampedLock of(long virtualBlock) {
+      return locks[(int) (virtualBlock & (WINDOW - 1))];
+    }
+
+    /// Locks the virtual blocks `[begin, end)`, which are at most [#WINDOW].
+    RangeGuard lockRange(long begin, long end, boolean exclusive) {
+      int count = (int) (end - begin);
+      int first = (int) (begin & (WINDOW - 1));
+      int wrapped = Math.max(0, first + count - WINDOW);
+      var guard = new RangeGuard(count);
+      for (int i = 0; i < count; i++) {
+        var stripe = locks[i < wrapped ? i : first + i - wrapped];
+        guard.stripes[i] = stripe;
+        guard.stamps[i] = exclusive ? stripe.writeLock() : stripe.readLock();
+      }
+      return guard;
+    }
+
+    void release() {
+      synchronized (windows) {
+        if (--users == 0) {
+          windows.remove(key);
+        }
+      }
+    }
   }
 
   /// The locked stripes of a range.
@@ -67,43 +146,28 @@ final class StripedBlockLocks {
     }
   }
 
-  /// Blocks all I/O to the devices until [WriteGuard#close].
-  WriteGuard lockDevices(Iterable<ThinDeviceId> devices) {
-    boolean[] windows = new boolean[WINDOWS];
-    devices.forEach(device -> windows[window(device) / WINDOW] = true);
-    return new WriteGuard(stripe -> windows[stripe / WINDOW]);
-  }
-
-  /// Blocks all I/O to the pool.
-  WriteGuard lockAll() {
-    return new WriteGuard(_ -> true);
-  }
-
-  /// Blocks I/O to one virtual block of every device. Devices share a data block only at the same
-  /// virtual block.
-  WriteGuard lockBlock(long virtualBlock) {
-    return new WriteGuard(stripe -> stripe % WINDOW == virtualBlock % WINDOW);
-  }
-
   /// A set of write-locked stripes. Any thread may release it.
-  final class WriteGuard implements AutoCloseable {
-    private final long[] stamps = new long[locks.length];
+  static final class WriteGuard implements AutoCloseable {
+    private final List<StampedLock> held;
+    private final Runnable afterwards;
 
-    private WriteGuard(IntPredicate isWanted) {
-      for (int i = 0; i < locks.length; i++) {
-        if (isWanted.test(i)) {
-          stamps[i] = locks[i].writeLock();
+    private WriteGuard(List<Window> windows, IntPredicate isWanted, Runnable afterwards) {
+      this.held = new ArrayList<>(windows.size() * WINDOW);
+      this.afterwards = afterwards;
+      for (var window : windows) {
+        for (int i = 0; i < WINDOW; i++) {
+          if (isWanted.test(i)) {
+            window.locks[i].asWriteLock().lock();
+            held.add(window.locks[i]);
+          }
         }
       }
     }
 
     @Override
     public void close() {
-      for (int i = 0; i < locks.length; i++) {
-        if (stamps[i] != 0) {
-          locks[i].unlockWrite(stamps[i]);
-        }
-      }
+      held.forEach(stripe -> stripe.asWriteLock().unlock());
+      afterwards.run();
     }
   }
 }

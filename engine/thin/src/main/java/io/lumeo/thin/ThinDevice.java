@@ -2,8 +2,12 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.thin.blocks.BlockBufferPool;
+import io.lumeo.thin.blocks.BlockGeometry;
+import io.lumeo.thin.checksum.VerifiedDisk;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.ThinDeviceState;
@@ -29,6 +33,11 @@ public final class ThinDevice implements BlockDevice {
   private static final MemorySegment ZEROES =
       Arena.global().allocate(BlockBufferPool.MAX_BYTES, 4096).asReadOnly();
 
+  final StripedBlockLocks.Window stripes;
+
+  /// Whether the device is read-only in itself, and not just its pool.
+  final boolean isSnapshot;
+
   private final ThinPool pool;
   private final ThinDeviceState state;
   private final boolean readOnly;
@@ -47,7 +56,10 @@ public final class ThinDevice implements BlockDevice {
 
   private volatile @Nullable RangeAction unmapListener;
 
-  ThinDevice(ThinPool pool, ThinDeviceState state, boolean readOnly) {
+  ThinDevice(
+      ThinPool pool, ThinDeviceState state, StripedBlockLocks.Window stripes, boolean readOnly) {
+    this.stripes = stripes;
+    this.isSnapshot = readOnly;
     this.pool = pool;
     this.state = state;
     this.readOnly = readOnly || pool.options().readOnly();
@@ -56,7 +68,7 @@ public final class ThinDevice implements BlockDevice {
     this.data = pool.data();
     this.wasReverted = state.isReverted;
     this.content = new DataBlockInitializer(pool, state);
-    this.reader = new ThinDeviceReader(pool, state, this, content);
+    this.reader = new ThinDeviceReader(pool, state, this);
   }
 
   boolean belongsTo(ThinPool other) {
@@ -433,6 +445,7 @@ public final class ThinDevice implements BlockDevice {
   /// @throws IOException if `progress` cancels the operation or an I/O error occurs
   public long trimZeroes(PoolProgressMonitor progress) throws IOException {
     checkWritable(0, 0);
+    pool.checksums().awaitRecovery();
     long end = Math.ceilDiv(sizeBytes(), blockBytes);
     long freed = 0;
     for (long block = nextMapped(0, end); block < end; block = nextMapped(block + 1, end)) {
@@ -484,7 +497,7 @@ public final class ThinDevice implements BlockDevice {
     try {
       for (long at = 0; at < blockBytes; ) {
         var piece = buffer.asSlice(0, Math.min(buffer.byteSize(), blockBytes - at));
-        content.load(mapping, virtualBlock * blockBytes, at, piece);
+        data.read(BlockMapping.dataBlock(mapping) * blockBytes + at, piece);
         if (piece.mismatch(ZEROES.asSlice(0, piece.byteSize())) >= 0) {
           return false;
         }
@@ -592,20 +605,66 @@ public final class ThinDevice implements BlockDevice {
               .formatted(good.byteSize(), offset));
     }
     long virtualBlock = grid.block(offset);
+    pool.checksums().awaitRecovery();
     try (var _ = pool.stripes.lockBlock(virtualBlock)) {
       var metadata = requireMetadata();
       pool.requireWritable();
       long mapping = metadata.lookup(state, virtualBlock);
       if (mapping == BlockMapping.HOLE
-          || (!evenIfWritten && BlockMapping.time(mapping) >= state.snapshotTime)
+          || (!evenIfWritten && isWritten(metadata, virtualBlock, mapping))
           || !check.isDamaged(data, grid.dataOffset(mapping, offset))) {
         return false;
       }
-      data.write(grid.dataOffset(mapping, offset), good);
+      if (!(data instanceof VerifiedDisk verified)) {
+        data.write(grid.dataOffset(mapping, offset), good);
+      } else if (!verified.repairs().rewrite(grid.dataOffset(mapping, offset), good)) {
+        return false;
+      }
       pool.markDataDirty();
     }
     flush();
     return true;
+  }
+
+  /// The stored snapshot time of a writable device may be a [guard][PoolMetadata#guard].
+  private boolean isWritten(PoolMetadata metadata, long virtualBlock, long mapping)
+      throws IOException {
+    return isSnapshot
+        ? BlockMapping.time(mapping) >= state.snapshotTime
+        : !metadata.isShared(state, virtualBlock, mapping);
+  }
+
+  /// Offers content for a range, and rewrites the damaged pages whose checksums it matches, for all
+  /// devices that share them. Works through a read-only handle. Durable on return.
+  ///
+  /// @param offset a multiple of 4 KiB
+  /// @return the bytes rewritten
+  public long heal(long offset, MemorySegment candidate) throws IOException {
+    checkRange(offset, candidate.byteSize());
+    if (offset % PageChecksums.PAGE_BYTES != 0) {
+      throw new StorageException.InvalidArgument(
+          "cannot repair at byte %d: it is not the start of a page".formatted(offset));
+    }
+    if (pool.options().readOnly()) {
+      pool.requireWritable();
+    }
+    long healed = 0;
+    for (long done = 0; done < candidate.byteSize(); ) {
+      long length = grid.lengthInFirstBlock(offset + done, candidate.byteSize() - done);
+      healed += healInBlock(offset + done, candidate.asSlice(done, length));
+      done += length;
+    }
+    return healed;
+  }
+
+  private long healInBlock(long offset, MemorySegment candidate) throws IOException {
+    long block = grid.block(offset);
+    try (var _ = stripes.lockRange(block, block + 1, false)) {
+      long mapping = requireMetadata().lookup(state, block);
+      return mapping != BlockMapping.HOLE && data instanceof VerifiedDisk verified
+          ? verified.repairs().heal(grid.dataOffset(mapping, offset), candidate)
+          : 0;
+    }
   }
 
   /// Writes the content of one block if that is unmapped, even through a read-only handle.
@@ -708,7 +767,7 @@ public final class ThinDevice implements BlockDevice {
   // Helpers
 
   private StampedLock stripe(long virtualBlock) {
-    return pool.stripes.of(state.id, virtualBlock);
+    return stripes.of(virtualBlock);
   }
 
   private void checkReadable(long offset, long lengthBytes) throws StorageException {
@@ -758,6 +817,8 @@ public final class ThinDevice implements BlockDevice {
     if (closed.compareAndSet(false, true)) {
       try (var _ = pool.stripes.lockDevices(List.of(state.id))) {
         pool.closeDevice(state);
+      } finally {
+        stripes.release();
       }
     }
   }

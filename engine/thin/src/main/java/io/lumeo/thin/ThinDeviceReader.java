@@ -1,6 +1,8 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.thin.blocks.BlockGeometry;
+import io.lumeo.thin.checksum.VerifiedDisk;
 import io.lumeo.thin.disk.IoScheduler;
 import io.lumeo.thin.disk.ReadaheadTracker;
 import io.lumeo.thin.metadata.BlockMapping;
@@ -19,7 +21,7 @@ final class ThinDeviceReader {
   private final ThinPool pool;
   private final ThinDeviceState state;
   private final ThinDevice device;
-  private final DataBlockInitializer content;
+
   private final BlockGeometry grid;
   private final BlockDevice data;
   private final ReadaheadTracker readahead = new ReadaheadTracker();
@@ -27,7 +29,8 @@ final class ThinDeviceReader {
   /// The bytes `[offset, end)` of the device, which are contiguous on the data device.
   ///
   /// @param dataOffset [BlockMapping#HOLE] if they are unmapped
-  private record Run(long offset, long end, long dataOffset) {
+  /// @param isStale whether a crash may have left their checksums wrong
+  private record Run(long offset, long end, long dataOffset, boolean isStale) {
     boolean isHole() {
       return dataOffset == BlockMapping.HOLE;
     }
@@ -35,25 +38,25 @@ final class ThinDeviceReader {
     boolean isFollowedBy(Run next) {
       return end == next.offset
           && isHole() == next.isHole()
+          && isStale == next.isStale
           && (isHole() || dataOffset + end - offset == next.dataOffset);
     }
 
     void appendTo(List<Run> runs) {
       if (!runs.isEmpty() && runs.getLast().isFollowedBy(this)) {
         var previous = runs.removeLast();
-        runs.add(new Run(previous.offset, end, previous.dataOffset));
+        runs.add(new Run(previous.offset, end, previous.dataOffset, isStale));
       } else {
         runs.add(this);
       }
     }
   }
 
-  ThinDeviceReader(
-      ThinPool pool, ThinDeviceState state, ThinDevice device, DataBlockInitializer content) {
+  ThinDeviceReader(ThinPool pool, ThinDeviceState state, ThinDevice device) {
     this.pool = pool;
     this.state = state;
     this.device = device;
-    this.content = content;
+
     this.grid = pool.grid;
     this.data = pool.data();
   }
@@ -71,9 +74,12 @@ final class ThinDeviceReader {
   private void readBatch(long offset, MemorySegment target, boolean cached) throws IOException {
     long end = offset + target.byteSize();
     var permit = pool.admit(state, IoScheduler.Direction.READ, target.byteSize());
+    List<Run> runs;
+    BlockDevice origin;
     try (permit;
-        var _ = pool.stripes.lockRange(state.id, grid.block(offset), grid.endBlock(end), false)) {
-      var runs = lookUp(offset, end);
+        var _ = device.stripes.lockRange(grid.block(offset), grid.endBlock(end), false)) {
+      runs = lookUp(offset, end);
+      origin = state.externalOrigin; // a rollback replaces it together with the holes
       if (runs.stream().anyMatch(run -> !run.isHole())) {
         permit.beginTransfer();
         if (cached) {
@@ -85,11 +91,14 @@ final class ThinDeviceReader {
           readRun(run, target.asSlice(run.offset - offset, run.end - run.offset), cached);
         }
       }
-      permit.release(); // an external origin is another disk
-      for (var run : runs) {
-        if (run.isHole()) {
-          content.readHole(run.offset, target.asSlice(run.offset - offset, run.end - run.offset));
-        }
+    }
+    for (var run : runs) {
+      if (run.isHole()) {
+        pool.origins.readHole(
+            state.id,
+            origin,
+            run.offset,
+            target.asSlice(run.offset - offset, run.end - run.offset));
       }
     }
   }
@@ -101,7 +110,11 @@ final class ThinDeviceReader {
       long length = grid.lengthInFirstBlock(at, end - at);
       long mapping = metadata.lookup(state, grid.block(at));
       long dataOffset = mapping == BlockMapping.HOLE ? mapping : grid.dataOffset(mapping, at);
-      new Run(at, at + length, dataOffset).appendTo(runs);
+      boolean isStale =
+          mapping != BlockMapping.HOLE
+              && !device.isSnapshot
+              && pool.checksums().mayBeStale(metadata, state, grid.block(at), mapping);
+      new Run(at, at + length, dataOffset, isStale).appendTo(runs);
       at += length;
     }
     return runs;
@@ -130,7 +143,7 @@ final class ThinDeviceReader {
           (offset, dataOffset) -> {
             long from = Math.max(offset, window.start());
             long to = Math.min(offset + blockBytes, window.end());
-            new Run(from, to, dataOffset + from - offset).appendTo(runs);
+            new Run(from, to, dataOffset + from - offset, false).appendTo(runs);
             return true;
           });
     } catch (IOException _) {
@@ -148,11 +161,12 @@ final class ThinDeviceReader {
   }
 
   private void readRun(Run run, MemorySegment target, boolean cached) throws IOException {
+    var disk = run.isStale && data instanceof VerifiedDisk verified ? verified.unverified() : data;
     try {
       if (cached) {
-        data.read(run.dataOffset, target);
+        disk.read(run.dataOffset, target);
       } else {
-        data.readUncached(run.dataOffset, target);
+        disk.readUncached(run.dataOffset, target);
       }
     } catch (IOException e) {
       long firstBlock = grid.block(run.offset);
@@ -184,7 +198,7 @@ final class ThinDeviceReader {
 
   private boolean tryReadBlock(long offset, MemorySegment target) throws IOException {
     long virtualBlock = grid.block(offset);
-    var stripe = pool.stripes.of(state.id, virtualBlock);
+    var stripe = device.stripes.of(virtualBlock);
     long stamp = stripe.tryReadLock();
     if (stamp == 0) {
       return false;

@@ -1,9 +1,11 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.DataBlockAllocator.Reservation;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
+import io.lumeo.thin.blocks.BlockGeometry;
 import io.lumeo.thin.disk.ConcurrentIo;
 import io.lumeo.thin.disk.IoScheduler;
 import io.lumeo.thin.metadata.BlockMapping;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A batch locks its stripes, reserves the new blocks that it needs, writes, and then maps them.
 /// Adjacent data blocks are written with one request, and the others concurrently. While it waits
-/// for space, a write holds no permit, no stripe and no block.
+/// for space or reads an external origin, a write holds no permit, no stripe and no block.
 final class ThinDeviceWrite {
   /// Stands for all other threads, which cannot read a confined segment. Never started.
   private static final Thread OTHER_THREAD = Thread.ofPlatform().unstarted(() -> {});
@@ -36,6 +38,14 @@ final class ThinDeviceWrite {
 
   /// The first byte of the device that is still to be written.
   private long position;
+
+  /// The blocks of the external origin that partial first writes need; at most the first and last.
+  private final List<StagedOriginBlock> staged = new ArrayList<>(0);
+
+  /// The block that the last batch found missing from [#staged].
+  private @Nullable WantedBlock wanted;
+
+  private record WantedBlock(BlockDevice origin, long offset) {}
 
   /// Revalidates a write under its stripes, because the device may have changed while the write was
   /// blocked.
@@ -105,12 +115,15 @@ final class ThinDeviceWrite {
   void run() throws IOException {
     try {
       while (position < end) {
-        if (!pool.repeatWhileDiskIsFull(() -> writeBatch(true))) {
+        if (!pool.repeatWhileDiskIsFull(() -> writeBatch(true)) && !stageWantedBlock()) {
           pool.awaitSpace(device::requireOpen);
         }
       }
     } finally {
       pool.deliverEvents();
+      for (var block : staged) {
+        block.close();
+      }
     }
   }
 
@@ -121,7 +134,14 @@ final class ThinDeviceWrite {
     }
   }
 
-  /// Returns false if nothing was written for lack of new blocks.
+  private boolean stageWantedBlock() throws IOException {
+    var block = wanted;
+    wanted = null;
+    return block != null
+        && staged.add(StagedOriginBlock.read(pool, state.id, block.origin(), block.offset()));
+  }
+
+  /// Returns false if nothing was written for lack of new blocks, or of a block of the origin.
   private boolean writeBatch(boolean mayAllocate) throws IOException {
     long before = position;
     long batchEnd = position + grid.lengthOfFirstBatch(position, end - position);
@@ -164,10 +184,16 @@ final class ThinDeviceWrite {
   private void writeToNewBlocks(long batchEnd, IoScheduler.Permit permit) throws IOException {
     try (var _ = lockStripes(batchEnd, true)) {
       var pieces = lookUp(batchEnd);
+      if (lacksOriginBlock(pieces)) {
+        return;
+      }
       try {
         var writable = reserve(pieces);
         if (!writable.isEmpty()) {
           transfer(writable, permit);
+          if (device.isSnapshot) {
+            pool.checksums().sync(); // a refill; no recovery looks at snapshots
+          }
           map(writable);
         }
       } finally {
@@ -180,9 +206,35 @@ final class ThinDeviceWrite {
     }
   }
 
+  private boolean lacksOriginBlock(List<Piece> pieces) {
+    var origin = state.externalOrigin;
+    for (var piece : pieces) {
+      long blockOffset = piece.offset - grid.offsetInBlock(piece.offset);
+      if (origin != null
+          && piece.mapping == BlockMapping.HOLE
+          && piece.end - piece.offset < pool.dataBlockBytes()
+          && content.originCovers(blockOffset)
+          && stagedFor(piece) == null) {
+        wanted = new WantedBlock(origin, blockOffset);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// A rollback may have replaced the origin since a block was staged.
+  private @Nullable StagedOriginBlock stagedFor(Piece piece) {
+    for (var block : staged) {
+      if (block.origin().equals(state.externalOrigin)
+          && grid.block(block.offset()) == grid.block(piece.offset)) {
+        return block;
+      }
+    }
+    return null;
+  }
+
   private StripedBlockLocks.RangeGuard lockStripes(long batchEnd, boolean exclusive) {
-    return pool.stripes.lockRange(
-        state.id, grid.block(position), grid.endBlock(batchEnd), exclusive);
+    return device.stripes.lockRange(grid.block(position), grid.endBlock(batchEnd), exclusive);
   }
 
   private List<Piece> lookUp(long batchEnd) throws IOException {
@@ -193,6 +245,9 @@ final class ThinDeviceWrite {
       long block = grid.block(at);
       long mapping = metadata.lookup(state, block);
       boolean needsBlock = mapping == BlockMapping.HOLE || metadata.isShared(state, block, mapping);
+      if (!needsBlock) {
+        pool.requireAllocated(metadata, BlockMapping.dataBlock(mapping));
+      }
       pieces.add(
           new Piece(at, at + grid.lengthInFirstBlock(at, batchEnd - at), mapping, needsBlock));
     }
@@ -221,9 +276,7 @@ final class ThinDeviceWrite {
   private void transfer(List<Piece> pieces, IoScheduler.Permit permit) throws IOException {
     try {
       var transfers = plan(pieces);
-      if (!content.originCovers(position - grid.offsetInBlock(position))) {
-        permit.beginTransfer(); // an external origin is another disk
-      }
+      permit.beginTransfer();
       if (transfers.size() > 1 && data.hasBlockingWrites() && source.isAccessibleBy(OTHER_THREAD)) {
         ConcurrentIo.runAll(transfers, pool.executor());
       } else {
@@ -256,12 +309,19 @@ final class ThinDeviceWrite {
     for (var piece : pieces) {
       var reserved = piece.reservation;
       var bytes = bytes(piece.offset, piece.end);
+      if (piece.mapping != BlockMapping.HOLE
+          && (reserved != null || !PageChecksums.isAligned(piece.offset, bytes))) {
+        pool.checksums()
+            .beforePartialWrite(pool.metadata(), state, grid.block(piece.offset), piece.mapping);
+      }
       if (reserved == null) {
         addPlainWrite(transfers, piece, BlockMapping.dataBlock(piece.mapping));
       } else if (content.preparePlainWrite(reserved, piece.mapping, piece.offset, bytes)) {
         addPlainWrite(transfers, piece, reserved.dataBlock());
       } else {
-        transfers.add(() -> content.fill(reserved.dataBlock(), piece.mapping, piece.offset, bytes));
+        var origin = stagedFor(piece);
+        transfers.add(
+            () -> content.fill(reserved.dataBlock(), piece.mapping, origin, piece.offset, bytes));
       }
     }
     return transfers;

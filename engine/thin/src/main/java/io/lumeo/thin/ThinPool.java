@@ -7,6 +7,8 @@ import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.thin.DataBlockAllocator.Reservation;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.DiskSpaceWaiter.WaitLimit;
+import io.lumeo.thin.blocks.BlockBufferPool;
+import io.lumeo.thin.blocks.BlockGeometry;
 import io.lumeo.thin.disk.IoScheduler;
 import io.lumeo.thin.disk.PoolDisk;
 import io.lumeo.thin.metadata.BlockMapping;
@@ -20,14 +22,15 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A thin pool in the kernel's dm-thin format: a metadata device, and a data device from which thin
@@ -46,7 +49,8 @@ public final class ThinPool implements Closeable {
   /// The number of data blocks that are withheld from writers while they are punched.
   private static final int PUNCH_STEP_BLOCKS = 256;
 
-  final StripedBlockLocks stripes = new StripedBlockLocks();
+  final StripedBlockLocks stripes;
+  final OriginReader origins;
   final BlockBufferPool buffers;
   final BlockGeometry grid;
   final DataBlockAllocator allocator;
@@ -60,6 +64,7 @@ public final class ThinPool implements Closeable {
   private final FreeSpaceManager space;
   private final DiskSpaceWaiter disk;
   private final CommitCoordinator commits;
+  private final ChecksumCoordinator checksums;
   private final BlockDevice data;
   private final long dataBlockBytes;
   private volatile BiConsumer<Long, Long> failedBlockListener = (_, _) -> {};
@@ -68,12 +73,15 @@ public final class ThinPool implements Closeable {
     this.state = state;
     this.space = new FreeSpaceManager(state, clock, this::growData, this::growMetadata);
     this.disk = new DiskSpaceWaiter(state, clock, this::commitToEndShortage, this::hasDiskSpace);
-    this.commits = new CommitCoordinator(state, space, disk, clock);
+    this.checksums = new ChecksumCoordinator(state);
+    this.commits = new CommitCoordinator(state, space, disk, checksums, clock);
     this.data = state.data;
     this.dataBlockBytes = state.dataBlockBytes;
     this.buffers = new BlockBufferPool(dataBlockBytes);
     this.allocator = new DataBlockAllocator(state, space, clock);
     boolean isPlainDisk = !(data instanceof BlockInitializingDevice);
+    this.stripes = new StripedBlockLocks(!isPlainDisk);
+    this.origins = new OriginReader(clock);
     this.grid = new BlockGeometry(dataBlockBytes, isPlainDisk);
     this.scheduler = isPlainDisk ? new IoScheduler(clock::nanoTime) : null;
     this.executor = clock.executor();
@@ -148,6 +156,11 @@ public final class ThinPool implements Closeable {
   /// Reports that I/O to a mapped block may have failed.
   void onFailedIo(long virtualBlock, long dataBlock) {
     failedBlockListener.accept(dataBlock, virtualBlock);
+  }
+
+  /// See [PoolState#requireAllocated].
+  void requireAllocated(PoolMetadata mapped, long dataBlock) throws IOException {
+    state.requireAllocated(mapped, dataBlock);
   }
 
   /// Rejects I/O if the pool is closed or has failed.
@@ -396,7 +409,7 @@ public final class ThinPool implements Closeable {
   void punchUnused(long dataBlock) throws IOException {
     if (disk.isEnabled() && options().punchesFreedBlocks()) {
       try {
-        data.discard(dataBlock * dataBlockBytes, dataBlockBytes);
+        state.punch(dataBlock, dataBlock + 1);
       } catch (StorageException.OutOfSpace _) {
         // Punching can need space too. The block keeps its own until it is used.
       }
@@ -494,7 +507,7 @@ public final class ThinPool implements Closeable {
       });
       for (int from = free.nextSetBit(0); from >= 0; ) {
         int to = free.nextClearBit(from);
-        data.discard((begin + from) * dataBlockBytes, (to - from) * dataBlockBytes);
+        state.punch(begin + from, begin + to);
         from = free.nextSetBit(to);
       }
     } finally {
@@ -537,6 +550,7 @@ public final class ThinPool implements Closeable {
           "thin device %s cannot be the external origin of %s: both are in the same pool; snapshot it instead"
               .formatted(origin.id(), id));
     }
+    var window = stripes.acquire(id);
     state.lock();
     try {
       state.requireReadable();
@@ -547,7 +561,10 @@ public final class ThinPool implements Closeable {
         device.quotaBlocks = Long.MAX_VALUE;
         device.logPosition = state.log.position();
       }
-      return new ThinDevice(this, device, readOnly);
+      return new ThinDevice(this, device, window, readOnly);
+    } catch (IOException | RuntimeException | Error e) {
+      window.release();
+      throw e;
     } finally {
       state.unlock();
     }
@@ -628,8 +645,8 @@ public final class ThinPool implements Closeable {
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
   ///   occurs
   public void createSnapshots(List<SnapshotPair> pairs) throws IOException {
-    change(
-        pairs.stream().map(SnapshotPair::origin).toList(),
+    share(
+        () -> stripes.lockDevices(pairs.stream().map(SnapshotPair::origin).toList()),
         now -> now.blocksForSnapshots(pairs),
         now -> now.createSnapshots(pairs));
   }
@@ -680,8 +697,8 @@ public final class ThinPool implements Closeable {
       @Nullable ThinDeviceId displaced,
       Consumer<ThinDeviceState> whenOpen)
       throws IOException {
-    change(
-        List.of(target, source),
+    share(
+        () -> stripes.lockDevices(List.of(target, source)),
         now -> now.blocksToRollBack(target, displaced),
         now -> {
           now.rollBack(target, source, displaced);
@@ -870,6 +887,15 @@ public final class ThinPool implements Closeable {
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public long highestMappedBlock(ThinDeviceId id) throws IOException {
     return underMetadataLock(now -> now.highestMapped(now.device(id)));
+  }
+
+  /// Returns the next mappings of a device from `begin` on, as data blocks by virtual block. Unlike
+  /// an open device, this needs no external origin.
+  ///
+  /// @throws IOException if the device does not exist, or the metadata is unreadable
+  public NavigableMap<Long, Long> mappings(ThinDeviceId id, long begin, int limit)
+      throws IOException {
+    return underMetadataLock(now -> now.mappings(now.device(id), begin, limit));
   }
 
   /// Returns whether a device maps a virtual block to a data block.
@@ -1071,6 +1097,11 @@ public final class ThinPool implements Closeable {
     failedBlockListener = listener;
   }
 
+  /// Returns the devices whose external origins have stopped answering, without blocking.
+  public Set<ThinDeviceId> devicesWithHungOrigin() {
+    return origins.stalled();
+  }
+
   /// Returns when the reads and writes that are in progress have finished.
   public void awaitIo() {
     stripes.lockAll().close();
@@ -1087,7 +1118,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.Busy if the pool already has one
   public void reserveMetadataSnapshot() throws IOException {
-    change(PoolMetadata::reserveMetadataSnapshot);
+    share(stripes::lockAll, PoolMetadata::blocksForUpdate, PoolMetadata::reserveMetadataSnapshot);
   }
 
   /// Releases the metadata snapshot and frees its exclusive blocks. Durable after the next commit.
@@ -1095,7 +1126,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if the pool has none
   public void releaseMetadataSnapshot() throws IOException {
     change(
-        List.of(),
+        this::pauseNothing,
         PoolMetadata::blocksToReleaseMetadataSnapshot,
         PoolMetadata::releaseMetadataSnapshot);
   }
@@ -1295,18 +1326,38 @@ public final class ThinPool implements Closeable {
   }
 
   private void change(MetadataUpdate change) throws IOException {
-    change(List.of(), PoolMetadata::blocksForUpdate, change);
+    change(this::pauseNothing, PoolMetadata::blocksForUpdate, change);
   }
 
-  /// Applies an update that is not part of a write, with I/O to the given devices paused. As in the
-  /// kernel, a pool that is out of metadata space, read-only or failed rejects it.
+  private StripedBlockLocks.WriteGuard pauseNothing() {
+    return stripes.lockDevices(List.of());
+  }
+
+  /// Like [#change], for an update after which the devices share blocks. Their checksums become
+  /// durable with it.
+  private void share(
+      Supplier<StripedBlockLocks.WriteGuard> pause, SpaceEstimate estimate, MetadataUpdate change)
+      throws IOException {
+    state.requireChangeable();
+    checksums.settle(); // most of the work, so that other flushes do not wait for it in the commit
+    change(
+        pause,
+        estimate,
+        now -> {
+          change.apply(now);
+          commits.onSharing();
+        });
+  }
+
+  /// Applies an update that is not part of a write, with some I/O paused. As in the kernel, a pool
+  /// that is out of metadata space, read-only or failed rejects it.
   private void change(
-      Collection<ThinDeviceId> quiesced, SpaceEstimate estimate, MetadataUpdate change)
+      Supplier<StripedBlockLocks.WriteGuard> pause, SpaceEstimate estimate, MetadataUpdate change)
       throws IOException {
     space.extendMetadataIfLow();
     state.requireChangeable();
     commits.throttleDirtyMetadata();
-    try (var _ = stripes.lockDevices(quiesced)) {
+    try (var _ = pause.get()) {
       retryWithCommits(commitsLeft -> tryChange(estimate, change, commitsLeft));
     } finally {
       deliverEvents();
@@ -1405,6 +1456,59 @@ public final class ThinPool implements Closeable {
     commits.commit();
   }
 
+  /// Makes the completed data writes durable, and no mappings.
+  ///
+  /// @throws IOException if this or an earlier flush or commit failed
+  public void flushData() throws IOException {
+    state.requireReadable();
+    commits.markDataDirty();
+    commits.flushData();
+    state.requireCommitted();
+  }
+
+  /// See [PoolMetadata#nextRollbackTime].
+  public int nextRollbackTime() throws IOException {
+    return underMetadataLock(PoolMetadata::nextRollbackTime);
+  }
+
+  /// Returns the rules for the checksums of the pool's blocks.
+  public ChecksumCoordinator checksums() {
+    return checksums;
+  }
+
+  /// Returns the [stamp][Superblock#checksumStamp] of the checksums that describe this pool.
+  public long checksumStamp() throws IOException {
+    return underMetadataLock(PoolMetadata::checksumStamp);
+  }
+
+  /// Commits a stamp. It takes no stripes, so it can run [during a close][#close(Runnable)].
+  ///
+  /// @param devices the writable ones that have mappings from before the first stamp; see
+  ///   [PoolMetadata#guard]
+  public void commitChecksumStamp(long stamp, List<ThinDeviceId> devices) throws IOException {
+    changeUnpaused(now -> now.setChecksumStamp(stamp));
+    for (var id : devices) {
+      changeUnpaused(now -> now.guard(id));
+    }
+    commits.makeDurable();
+  }
+
+  private void changeUnpaused(MetadataUpdate change) throws IOException {
+    retryWithCommits(commitsLeft -> {
+      state.lock();
+      try {
+        state.requireWritable();
+        if (!hasMetadataSpace(PoolMetadata::blocksForUpdate, commitsLeft)) {
+          return false;
+        }
+        apply(change);
+        return true;
+      } finally {
+        state.unlock();
+      }
+    });
+  }
+
   /// Commits a change of the set of devices. On a full disk it waits without a timeout, because the
   /// change cannot be taken back.
   ///
@@ -1465,6 +1569,11 @@ public final class ThinPool implements Closeable {
   /// Handles that are still open fail afterwards.
   @Override
   public void close() throws IOException {
+    close(() -> {});
+  }
+
+  /// Like [#close()], and runs `last` when all writes are durable and no other can begin.
+  public void close(Runnable last) throws IOException {
     failWaitingWrites();
     try (var _ = stripes.lockAll()) {
       if (state.isClosed()) {
@@ -1474,6 +1583,7 @@ public final class ThinPool implements Closeable {
         allocator.release();
         if (state.mode() != PoolMode.FAIL) {
           commits.makeDurable();
+          last.run();
           state.log.stop();
         }
       } finally {

@@ -123,7 +123,7 @@ public final class CrashingFileSystem extends FileSystem {
     public FileChannel newFileChannel(
         Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
         throws IOException {
-      if (plain(path).equals(DIRECTORY)) {
+      if (DIRECTORY.resolve(plain(path)).normalize().equals(DIRECTORY)) {
         return new DirectoryChannel(dir);
       }
       var content = dir.find(name(path));
@@ -314,7 +314,7 @@ public final class CrashingFileSystem extends FileSystem {
     }
 
     @Override
-    public int write(ByteBuffer source) {
+    public int write(ByteBuffer source) throws IOException {
       throw new UnsupportedOperationException();
     }
 
@@ -441,6 +441,13 @@ public final class CrashingFileSystem extends FileSystem {
       int count = source.remaining();
       content.write(at, MemorySegment.ofBuffer(source));
       source.position(source.limit());
+      return count;
+    }
+
+    @Override
+    public int write(ByteBuffer source) throws IOException {
+      int count = write(source, position);
+      position += count;
       return count;
     }
   }

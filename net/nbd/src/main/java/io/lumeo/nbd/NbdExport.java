@@ -73,8 +73,19 @@ public interface NbdExport extends Closeable {
     return false;
   }
 
-  /// Whether completed writes survive a power failure of this server without a flush.
-  default boolean isReplicated() {
+  /// Prepares the export for a client that may reconnect after a crash, and does not repeat its
+  /// completed writes.
+  default void expectReconnects() throws IOException {}
+
+  /// Whether only a flush makes completed writes survive when the storage's processes are killed.
+  default boolean needsFlushToSurviveKills() {
+    return false;
+  }
+
+  /// Whether clients may have to encrypt what they write. A volume that [has no key
+  /// yet][io.lumeo.block.KeylessVolumeGuard] then takes no data. It is called before a connection's
+  /// first write.
+  default boolean mayBeEncrypted() throws IOException {
     return false;
   }
 

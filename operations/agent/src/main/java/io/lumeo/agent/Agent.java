@@ -512,10 +512,19 @@ public final class Agent implements AutoCloseable {
 
   private LoopGroup group(ManagedHost host) {
     var group = new LoopGroup();
-    var work = new HostWorker(host, state, monitoring, clock, this::destination, group::isStopping);
+    var work = new HostWorker(host, state, monitoring, clock, new OtherHosts(), group::isStopping);
     group.work = work;
     var name = host.name();
-    var poll = group.add(name, "", HEARTBEAT_TIMEOUT, work::monitor);
+    HostJobLoop.Round monitor =
+        () -> {
+          var next = work.monitor();
+          var scrubs = group.transfers.get(HostWorker.SCRUBS);
+          if (scrubs != null && work.needsScrubs()) {
+            scrubs.wake();
+          }
+          return next;
+        };
+    var poll = group.add(name, "", HEARTBEAT_TIMEOUT, monitor);
     UnaryOperator<HostJobLoop.Round> thenPoll = round -> thenWake(work, round, List.of(poll));
     group.add(
         name,
@@ -540,6 +549,18 @@ public final class Agent implements AutoCloseable {
       }
       return next;
     };
+  }
+
+  private final class OtherHosts implements HostDirectory {
+    @Override
+    public Optional<ManagedHost> find(String name) {
+      return destination(name);
+    }
+
+    @Override
+    public ManagedHost open(HostSettings settings) {
+      return setup(settings);
+    }
   }
 
   /// A host that copies can go to, by name: a managed one, or a migration's own.

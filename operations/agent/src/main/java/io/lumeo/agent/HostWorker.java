@@ -38,7 +38,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -59,6 +58,9 @@ final class HostWorker {
 
   /// The longest poll interval for auto-extended file systems, if an inventory is cheap.
   private static final Duration GROWTH_POLL_INTERVAL = Duration.ofSeconds(5);
+
+  /// The name of the round that scrubs and repairs.
+  static final String SCRUBS = "scrubs";
 
   private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(2);
 
@@ -120,7 +122,7 @@ final class HostWorker {
       AgentState state,
       MonitoringListener monitoring,
       ClockJumpDetector clock,
-      Function<String, Optional<ManagedHost>> hosts,
+      HostDirectory hosts,
       BooleanSupplier stopping) {
     this.host = host;
     this.state = state;
@@ -133,9 +135,9 @@ final class HostWorker {
     this.growth = new AutoExtendRun(context);
     this.scheduler = new SnapshotScheduler(context);
     this.maintenance = new ScheduledMaintenance(context);
-    this.replicators = () -> new SnapshotReplicator(context, hosts);
-    this.backups = () -> new BackupScheduler(context, hosts);
-    this.scrubs = new ScrubScheduler(context);
+    this.replicators = () -> new SnapshotReplicator(context, hosts::find);
+    this.backups = () -> new BackupScheduler(context, hosts::find);
+    this.scrubs = new ScrubScheduler(context, hosts::open, this::markStale);
   }
 
   ManagedHost host() {
@@ -154,6 +156,12 @@ final class HostWorker {
   private void markStale() {
     applied.incrementAndGet();
     recent = null;
+  }
+
+  /// Whether the last poll has shown damage to repair, or checksums to build.
+  boolean needsScrubs() {
+    var seen = recent;
+    return seen != null && ScrubScheduler.hasUrgentWork(seen);
   }
 
   long changeCount() {
@@ -428,8 +436,9 @@ final class HostWorker {
   }
 
   private List<ResolvedPolicy> policies() {
-    return state.configuration().get().policiesOn(host.name()).stream()
-        .map(ResolvedPolicy::of)
+    var configuration = state.configuration().get();
+    return configuration.policiesOn(host.name()).stream()
+        .map(policy -> ResolvedPolicy.of(policy, configuration))
         .toList();
   }
 
@@ -474,7 +483,7 @@ final class HostWorker {
     if (!state.configuration().get().allRepositories().isEmpty()
         || host.settings().location().selectingDirectory().isPresent()) {
       // A scrub takes hours, and must not delay a backup.
-      rounds.put("scrubs", () -> transfer(_ -> false, scrubs::round));
+      rounds.put(SCRUBS, () -> transfer(_ -> false, scrubs::round));
     }
     return rounds;
   }

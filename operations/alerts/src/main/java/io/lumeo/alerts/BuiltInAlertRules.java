@@ -141,6 +141,8 @@ public final class BuiltInAlertRules {
       // A failed mount never recovers by itself, so a second check would add nothing.
       case MOUNT_FAILED, POOL_IO_ERRORS, POOL_DATA_DAMAGED ->
           checked(code, critical(1)).minutes(0, 0);
+      case SNAPSHOT_FREEZE_FAILED -> checked(code, warning(1)).minutes(0, 0);
+      case POOL_CHECKSUMS_MISSING -> checked(code, warning(1)).minutes(5, 0);
       case SWAP_ON_VOLUME -> checked(code, critical(1)).minutes(0, 0);
       case POOL_NOT_MONITORED ->
           flag(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, WARNING)

@@ -119,8 +119,7 @@ public record Configuration(
               "alert rules, routing and silences")
           .list("channels", AlertChannelsConfigSection.SHAPE, "notification channels")
           .list("reports", ReportSettings.SECTION, "scheduled reports")
-          .section(
-              "metrics", MetricsSettings.SECTION, "port 9846", "the Prometheus metrics endpoint")
+          .section("metrics", MetricsSettings.SECTION, "none", "the Prometheus metrics endpoint")
           .section(
               "server",
               ServerSettings.SECTION,

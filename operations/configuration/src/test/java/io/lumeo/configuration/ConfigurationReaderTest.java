@@ -221,7 +221,7 @@ class ConfigurationReaderTest {
       assertThat(read.monitors().pollInterval()).isEqualTo(Duration.ofSeconds(15));
       assertThat(read.monitors().iopsDropPercent()).isEqualTo(50);
       assertThat(read.monitors().latency()).isEqualTo(Duration.ofMillis(100));
-      assertThat(read.metrics().port()).isEqualTo(9846);
+      assertThat(read.metrics().port()).isZero();
       assertThat(read.alerts()).isEqualTo(AlertSettings.defaults());
     }
     var policy =

@@ -1,7 +1,9 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -26,8 +28,12 @@ final class AttachmentHelperProtocol {
 
   record Request(Operation operation, String id, long sizeBytes) {}
 
-  record Reply(List<AttachmentStatus> attachments, @Nullable String error) {
-    static final Reply DONE = new Reply(List.of(), null);
+  /// @param isUnsupported true if the error is that the operation can never work; or null
+  record Reply(
+      List<AttachmentStatus> attachments,
+      @Nullable String error,
+      @OmitIfNull @Nullable Boolean isUnsupported) {
+    static final Reply DONE = new Reply(List.of(), null, null);
   }
 
   private AttachmentHelperProtocol() {}
@@ -46,7 +52,9 @@ final class AttachmentHelperProtocol {
   static Reply readReply(SocketChannel channel) throws IOException {
     var reply = read(channel, MAX_REPLY_BYTES, Reply.class);
     if (reply.error() != null) {
-      throw new IOException(reply.error());
+      throw Boolean.TRUE.equals(reply.isUnsupported())
+          ? new StorageException.Unsupported(reply.error())
+          : new IOException(reply.error());
     }
     return reply;
   }

@@ -130,7 +130,11 @@ final class AttachmentHelperServer implements Closeable {
       try {
         reply = execute(request, granted, client);
       } catch (IOException e) {
-        reply = new Reply(List.of(), String.valueOf(e.getMessage()));
+        reply =
+            new Reply(
+                List.of(),
+                String.valueOf(e.getMessage()),
+                e instanceof StorageException.Unsupported);
       }
       AttachmentHelperProtocol.write(client, reply);
     } catch (IOException e) {
@@ -149,7 +153,7 @@ final class AttachmentHelperServer implements Closeable {
     }
     switch (request.operation()) {
       case LIST -> {
-        return new Reply(attachments.list(granted), null);
+        return new Reply(attachments.list(granted), null, null);
       }
       case FREEZE -> {
         try (var _ = attachments.freeze(id)) {

@@ -201,7 +201,7 @@ final class AttachmentSupervisor implements Closeable {
       stack.reconnect();
     } catch (IOException | RuntimeException e) {
       state.needsConnection.set(true);
-      // Its volume was deleted after a forced detach, and the kernel would wait ten minutes.
+      // Its volume was deleted after a forced detach, and the kernel would wait forever.
       if (e instanceof StorageException.NotFound && devices.isDetached(stack.attachment())) {
         devices.abortIfCurrent(stack.attachment());
       }
@@ -278,7 +278,7 @@ final class AttachmentSupervisor implements Closeable {
     try {
       volume = devices.services.request(attachment, Operation.IDENTIFY);
     } catch (StorageException.NotFound e) {
-      // The proxy would wait ten minutes to reconnect. It may have older credentials that still
+      // The proxy would wait forever to reconnect. It may have older credentials that still
       // work.
       if (!devices.kernel.completesRead(device)) {
         LOG.log(

@@ -63,6 +63,10 @@ public record VolumeSource(
 
   private static final BoundedProbes SERVER_PROBES = new BoundedProbes(Duration.ofSeconds(5));
   private static final int GREETING_BYTES = 18;
+
+  /// A source without a holder is temporary. Nobody would force it off if its process is killed.
+  private static final int TEMPORARY_RECONNECT_SECONDS = 600;
+
   private static final String TLS_OBJECT = "tls";
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
@@ -150,6 +154,7 @@ public record VolumeSource(
                 socket,
                 new NbdExportName(
                         isCompanion,
+                        false,
                         false,
                         true,
                         export().orElseThrow().name(),
@@ -397,6 +402,7 @@ public record VolumeSource(
         new NbdExportName(
                 false,
                 trimZeroes && !readOnly,
+                false,
                 claim != null || !readOnly,
                 withoutPrefix(export),
                 Objects.requireNonNullElse(claim, ""))
@@ -409,7 +415,7 @@ public record VolumeSource(
         "export",
         name,
         "reconnect-delay",
-        KernelDevices.RECONNECT_SECONDS);
+        hasHolder() ? KernelDevices.RECONNECT_SECONDS : TEMPORARY_RECONNECT_SECONDS);
   }
 
   private static Map<String, Object> rbdOptions(RbdAddress rbd) {

@@ -16,7 +16,7 @@ class VolumeSourceTest {
     assertThat(unix.socket()).hasValue(Path.of("/a b/nbd.sock"));
     assertThat(unix.blockdev("n", false))
         .containsEntry("export", "reconnect/1234#" + unix.claim())
-        .containsEntry("reconnect-delay", 600);
+        .containsEntry("reconnect-delay", Integer.MAX_VALUE);
 
     var tcp = VolumeSource.of("nbd://[::1]:10809/db", "1234", true);
     assertThat(tcp.blockdev("n", false))

@@ -42,6 +42,8 @@ public record RetentionCandidate(
     MODIFIED,
     /// It is the newest of its volume, although a wrong clock has given an older one a later date.
     MISDATED_NEWEST,
+    /// Its policy's id now stands for other volumes than the one that it was taken of.
+    OUT_OF_SCOPE,
     /// Its store overflowed. Nothing can be read from it.
     INVALID
   }
@@ -60,10 +62,12 @@ public record RetentionCandidate(
 
   /// Returns a copy that is [State#MISDATED_NEWEST] if its UUID is one of these.
   public RetentionCandidate markedIfMisdated(Set<String> misdatedNewest) {
-    if (!misdatedNewest.contains(uuid)) {
-      return this;
-    }
-    var marked = EnumSet.of(State.MISDATED_NEWEST);
+    return misdatedNewest.contains(uuid) ? marked(State.MISDATED_NEWEST) : this;
+  }
+
+  /// Returns a copy that also has this state.
+  public RetentionCandidate marked(State state) {
+    var marked = EnumSet.of(state);
     marked.addAll(states);
     return withStates(marked);
   }

@@ -180,6 +180,9 @@ public final class RetentionPlanner {
         warnings.add(
             "snapshot %s was renamed or made writable, so its policy will stop managing it"
                 .formatted(snapshot.name()));
+      } else if (snapshot.is(RetentionCandidate.State.OUT_OF_SCOPE)
+          && !snapshot.is(RetentionCandidate.State.INVALID)) {
+        keep(snapshot, "the policy does not select its volume");
       } else if (created == null) {
         keep(snapshot, "its creation time is unknown");
       } else if (created.isAfter(now)) {

@@ -27,6 +27,11 @@ public final class SnapshotCowSize {
     return Math.clamp(bytes, unitBytes, complete(originBytes, unitBytes));
   }
 
+  /// Whether a store cannot overflow. LVM may round the limit down by one unit.
+  public static boolean isComplete(long storeBytes, long originBytes, long unitBytes) {
+    return storeBytes > originBytes && storeBytes >= complete(originBytes, unitBytes) - unitBytes;
+  }
+
   /// Returns the size at which a store cannot overflow: its origin, the exception table and a
   /// header, as in the kernel's `dm-snap-persistent.c`.
   ///

@@ -5,10 +5,12 @@ import java.net.URISyntaxException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A PostgreSQL connection URL, as for `psql`: `postgresql://user@host:port/database`.
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record PostgresAddress(
     String host, int port, String database, Optional<String> user, Map<String, String> options) {
   private static final int DEFAULT_PORT = 5432;
+  private static final Pattern LOOPBACK = Pattern.compile("localhost|::1|127(\\.\\d+){3}");
   private static final Set<String> SUPPORTED_OPTIONS =
       Set.of("sslmode", "sslrootcert", "sslcert", "sslkey");
 
@@ -63,6 +66,16 @@ public record PostgresAddress(
       }
     }
     return Map.copyOf(options);
+  }
+
+  /// The options to connect with. Unlike `psql`, Lumeo by default verifies the certificate of a
+  /// server on another machine, because the state has password hashes and sessions.
+  Map<String, String> effectiveOptions() {
+    var all = new HashMap<>(options);
+    if (!LOOPBACK.matcher(host).matches()) {
+      all.putIfAbsent("sslmode", "verify-full");
+    }
+    return all;
   }
 
   /// The JDBC URL.

@@ -103,7 +103,7 @@ final class PostgresEngine implements DatabaseEngine {
       StateDatabaseLocation.PostgresDatabase location, String settings) throws SQLException {
     var address = location.address();
     var properties = new Properties();
-    properties.putAll(address.options());
+    properties.putAll(address.effectiveOptions());
     address.user().ifPresent(user -> properties.setProperty("user", user));
     try {
       location.password().read().ifPresent(word -> properties.setProperty("password", word));

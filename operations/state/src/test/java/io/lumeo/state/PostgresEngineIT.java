@@ -155,6 +155,11 @@ class PostgresEngineIT extends DatabaseContract {
             "postgresql://lumeo@db.example.com:5433/state?sslmode=verify-full&sslrootcert=/etc/ca.pem");
     assertThat(address.options()).containsEntry("sslrootcert", "/etc/ca.pem").hasSize(2);
     assertThat(address).hasToString("postgresql://lumeo@db.example.com:5433/state");
+    assertThat(PostgresAddress.parse("postgresql://db/state").effectiveOptions())
+        .containsEntry("sslmode", "verify-full");
+    assertThat(PostgresAddress.parse("postgresql://db/state?sslmode=prefer").effectiveOptions())
+        .containsEntry("sslmode", "prefer");
+    assertThat(PostgresAddress.parse("postgresql://[::1]/state").effectiveOptions()).isEmpty();
     assertThat(PostgresAddress.parse("postgresql://[::1]/state"))
         .hasToString("postgresql://[::1]/state");
     for (var wrong :

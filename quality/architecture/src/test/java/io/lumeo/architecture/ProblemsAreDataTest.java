@@ -40,6 +40,7 @@ class ProblemsAreDataTest {
             "SystemServiceCommands",
 
             // Magic strings of file formats.
+            "ChunkedBucketReader",
             "VolumeCatalog");
   }
 

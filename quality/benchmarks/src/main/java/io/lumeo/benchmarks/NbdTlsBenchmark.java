@@ -29,11 +29,14 @@ final class NbdTlsBenchmark {
       done
       """;
 
+  /// The peers complete writes from their caches too. nbdkit ignores the name.
+  private static final String EXPORT = "writeback/data";
+
   /// A running server with a fully written volume.
   private record Server(String name, int port, Path home) implements BenchmarkTarget {
     @Override
     public String serve(NbdWorkload.InitialState state, long sizeBytes) {
-      return "nbds://localhost:%d/data".formatted(port);
+      return "nbds://localhost:%d/%s".formatted(port, EXPORT);
     }
 
     double run(NbdWorkload workload, int seconds) throws IOException, InterruptedException {
@@ -69,7 +72,7 @@ final class NbdTlsBenchmark {
                 "-f",
                 "raw",
                 "-x",
-                "data",
+                EXPORT,
                 "--tls-creds=tls",
                 "--object=tls-creds-x509,id=tls,endpoint=server,dir=" + certificates);
         var _ =

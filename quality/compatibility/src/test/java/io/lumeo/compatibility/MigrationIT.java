@@ -104,6 +104,7 @@ class MigrationIT {
 
       assertThat(guest.output("sha256sum </dev/vg/data")).startsWith(sum(model));
       guest.shell("vgchange -q -an vg; vgchange -q -ay vg; e2fsck -fn /dev/vg/data");
+      assertThat(guest.output("dmsetup ls")).as("the old one after a boot").doesNotContain("moved");
       guest.mount("data");
       assertThat(guest.output("sha256sum </mnt/data/much")).isEqualTo(much);
       guest.shell("echo again >/mnt/data/again; umount /mnt/data");

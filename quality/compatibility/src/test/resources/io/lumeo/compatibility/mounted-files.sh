@@ -25,7 +25,7 @@ holds() { # file; text
 }
 
 described() { # directory
-  (cd "$1" && find . -type d -printf '%p %m %Ts\n' -o -printf '%p %m %Ts %s\n' | sort)
+  (cd "$1" && find . -type d -printf '%p %m %U:%G %Ts\n' -o -printf '%p %m %U:%G %Ts %s\n' | sort)
 }
 
 copies() {
@@ -37,8 +37,11 @@ copies() {
   truncate -s 300K tree/sparse
   chmod 440 'tree/a b/文件'
   chmod 700 tree/sparse 'tree/a b'
-  [ "$UID" != 0 ] || chown 1:1 tree/large
+  [ "$UID" != 0 ] || chown 1:2 tree/large tree/nothing 'tree/a b/empty'
+  chmod g+s 'tree/a b/empty'
+  chmod +t 'tree/a b/empty'
   cp -a tree m/out/cp
+  refused 'not permitted' chmod u+s m/out/cp/nothing
   mv tree/large large
   touch -r m/out/cp tree
   rsync -a tree/ m/out/rsync
@@ -89,12 +92,18 @@ read_write() {
   redirections
   failures
   rm -r m/implied
+  chmod 750 m
   exec 3>m/unfinished
   echo half >&3
   kill "$server"
   wait "$server"
   grep -q 'unfinished: the file was still open' log
   [ -z "$(ls -A m)" ]
+  mounted
+  [ "$(stat -c %a m)" = 750 ]
+  [ "$(ls -A m)" = $'out\nshell' ]
+  fusermount3 -u m
+  wait "$server"
 }
 
 # After read_write.

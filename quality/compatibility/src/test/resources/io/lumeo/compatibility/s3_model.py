@@ -18,7 +18,7 @@ s3 = boto3.client("s3", endpoint_url=endpoint, region_name="us-east-1", config=C
 BUCKET = f"model-{abs(seed)}"
 KEYS = ["a", "db/b", "db/c"]
 HEADERS = ["ContentType", "CacheControl", "ContentDisposition", "ContentLanguage"]
-MOUNT_METADATA = ["mode", "mtime"]
+MOUNT_METADATA = ["mode", "mtime", "atime"]
 
 
 @dataclasses.dataclass
@@ -145,7 +145,7 @@ def can_mount(key):
 def add_from_mount(key, old, body):
     """A mount changes nothing but the content and its own metadata."""
     found = call("head_object", Key=key)
-    metadata = old.metadata | {name: found["Metadata"][name] for name in MOUNT_METADATA}
+    metadata = old.metadata | {name: value for name, value in found["Metadata"].items() if name in MOUNT_METADATA}
     add(key, dataclasses.replace(old, body=body, metadata=metadata), found.get("VersionId"))
 
 

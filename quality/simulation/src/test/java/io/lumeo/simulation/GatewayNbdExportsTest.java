@@ -23,6 +23,7 @@ import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.server.NbdServer;
+import io.lumeo.nbd.writer.ClientProgram;
 import io.lumeo.nbd.writer.HolderRegistry;
 import io.lumeo.nbd.writer.NbdPeer;
 import io.lumeo.simulation.SimulatedCluster.Shape;
@@ -173,10 +174,11 @@ class GatewayNbdExportsTest {
             "client",
             "host",
             NbdPeer.Trust.REMOTE,
+            ClientProgram.UNKNOWN,
             null,
             new TcpEndpoints("192.0.2.1", 10809, 40000),
             () -> {});
-    var name = new NbdExportName(false, false, true, "data", "");
+    var name = NbdExportName.parse("reconnect/data");
     var guest = new AtomicReference<BlockDevice>();
     try (var registry = new HolderRegistry(exports.holderStore(), Duration.ZERO)) {
       beside(() -> {

@@ -12,6 +12,7 @@ import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.writer.ClientProgram;
 import io.lumeo.nbd.writer.HolderConnection;
 import io.lumeo.nbd.writer.HolderRegistry;
 import io.lumeo.nbd.writer.NbdPeer;
@@ -346,6 +347,9 @@ class HolderModelTest {
               "client",
               host,
               isRemote() ? NbdPeer.Trust.REMOTE : NbdPeer.Trust.OWNER,
+              type == ClientType.PROGRAM
+                  ? ClientProgram.COPY_TOOL
+                  : isRemote() ? ClientProgram.UNKNOWN : ClientProgram.LOCAL_CONSUMER,
               isRemote() ? null : HolderLifetime.ofPath(lifetime),
               isRemote() ? new TcpEndpoints("192.0.2.1", 10809, 40000) : null,
               () -> {});
@@ -383,7 +387,7 @@ class HolderModelTest {
       if (link == null) {
         var name =
             new NbdExportName(
-                false, false, type != ClientType.PROGRAM, VOLUME, isMount() ? host : "");
+                false, false, false, type != ClientType.PROGRAM, VOLUME, isMount() ? host : "");
         var export =
             name.reconnects()
                 ? server().exports.openReconnecting(VOLUME)

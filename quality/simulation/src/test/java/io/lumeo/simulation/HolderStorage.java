@@ -32,7 +32,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// A pool or a simulated cluster with one volume and a snapshot of it, for [HolderModelTest].
+/// A pool or a simulated cluster with one volume and a snapshot of it, for [HolderModelTest] and
+/// [SurvivingClientsTest].
 interface HolderStorage extends Closeable {
   String VOLUME = "v";
   int BLOCK = 4096;
@@ -212,9 +213,17 @@ interface HolderStorage extends Closeable {
       cluster.submit(new ClusterVolumeChange.Rollback(VOLUME, "s"));
     }
 
-    /// Simulated time passes only while the call waits.
+    SimulatedCluster cluster() {
+      return cluster;
+    }
+
     @Override
     public <T> T call(Callable<T> call) throws Exception {
+      return call(call, Duration.ofMillis(1));
+    }
+
+    /// Simulated time passes only while the call waits, by `step` at a time.
+    <T> T call(Callable<T> call, Duration step) throws Exception {
       var task = new FutureTask<>(call);
       var thread = Thread.ofPlatform().daemon().start(task);
       long deadline = System.nanoTime() + TestTimeouts.HANG.toNanos();
@@ -222,7 +231,7 @@ interface HolderStorage extends Closeable {
         if (thread.getState() == Thread.State.RUNNABLE) {
           LockSupport.parkNanos(20_000);
         } else {
-          cluster.run(Duration.ofMillis(1));
+          cluster.run(step);
         }
       }
       return task.get(0, TimeUnit.SECONDS);

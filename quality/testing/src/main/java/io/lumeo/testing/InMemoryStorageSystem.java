@@ -478,7 +478,7 @@ public final class InMemoryStorageSystem
             int position =
                 dataBlocks.computeIfAbsent(
                     List.of(block, Math.abs(content)), _ -> dataBlocks.size());
-            visitor.accept(new MappedRange(block * bytes, bytes, position * bytes));
+            visitor.accept(new MappedRange(block * bytes, bytes, position * bytes, 0L));
           }
         });
   }

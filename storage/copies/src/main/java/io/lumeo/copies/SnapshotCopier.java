@@ -168,6 +168,7 @@ public final class SnapshotCopier {
     return VolumeTags.copySourceIn(copy.tags())
         .filter(_ -> !copy.tags().contains(VolumeTags.DIVERGED))
         .flatMap(targetInventory::volume)
+        .filter(snapshot -> VolumeDamage.rangesOf(snapshot).isEmpty())
         .filter(snapshot ->
             snapshot.isSnapshot() && snapshot.readOnly() && snapshot.pool().equals(pool));
   }
@@ -380,8 +381,11 @@ public final class SnapshotCopier {
       }
       targetSpace.check(proposal.delta().written());
       var tags = sectors.addTo(request.tags());
-      if (proposal.snapshot().tags().contains(VolumeTags.SALVAGED)) {
-        tags.add(VolumeTags.SALVAGED);
+      for (var tag :
+          List.of(VolumeTags.SALVAGED, VolumeTags.CRASH_CONSISTENT, VolumeTags.FREEZE_FAILED)) {
+        if (proposal.snapshot().tags().contains(tag)) {
+          tags.add(tag);
+        }
       }
       VolumeTags.luksHeaderBytesIn(proposal.snapshot().tags())
           .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));

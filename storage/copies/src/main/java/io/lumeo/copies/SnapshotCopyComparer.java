@@ -2,14 +2,17 @@ package io.lumeo.copies;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.content.VolumeDamage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /// Compares replicated snapshots with their sources in full, which also detects disk corruption. A
-/// copy that differs is tagged as diverged; one that matches loses that tag.
+/// copy that differs is tagged as diverged; one that matches loses that tag. One with known damage
+/// never counts as equal.
 ///
 /// Thread-safe for different volumes.
 public record SnapshotCopyComparer(
@@ -24,6 +27,7 @@ public record SnapshotCopyComparer(
   /// @param origin the uuid of the volume
   /// @param pool the uuid of the target pool
   /// @return no result for a copy whose source snapshot has been deleted
+  /// @throws StorageException.Damaged if a source snapshot has known damage
   /// @throws StorageException.Cancelled if `progress` asks to stop
   public List<Result> compare(String origin, String pool, ProgressMonitor progress)
       throws StorageException {
@@ -35,8 +39,14 @@ public record SnapshotCopyComparer(
     var results = new ArrayList<Result>();
     var lastEqual = Optional.<SnapshotCopyPair>empty();
     for (var pair : pairs) {
+      if (!VolumeDamage.rangesOf(pair.copy()).isEmpty()) {
+        results.add(new Result(pair, false));
+        continue;
+      }
+      // Its copy may be the only good one, and one that equals it is not good.
+      VolumeDamage.checkIntact(Message.of("compare"), pair.snapshot().name(), pair.snapshot());
       boolean equal =
-          verifier.matches(pair, lastEqual.filter(base -> base.canBeBaseOf(pair.snapshot())));
+          matches(verifier, pair, lastEqual.filter(base -> base.canBeBaseOf(pair.snapshot())));
       if (equal == pair.isDiverged()) {
         applier.applyOrThrow(target, pair.markDiverged(!equal));
       }
@@ -46,5 +56,20 @@ public record SnapshotCopyComparer(
       results.add(new Result(pair, equal));
     }
     return results;
+  }
+
+  /// A pool fails the read of a copy that does not match its checksums, and records the damage.
+  private boolean matches(
+      SnapshotCopyVerifier verifier, SnapshotCopyPair pair, Optional<SnapshotCopyPair> base)
+      throws StorageException {
+    try {
+      return verifier.matches(pair, base);
+    } catch (StorageException.CommandFailed failure) {
+      var copy = target.basicInventory().volume(pair.copy().uuid());
+      if (copy.map(VolumeDamage::rangesOf).orElse(List.of()).isEmpty()) {
+        throw failure;
+      }
+      return false;
+    }
   }
 }

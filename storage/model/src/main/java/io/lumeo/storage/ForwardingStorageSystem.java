@@ -7,6 +7,7 @@ import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -220,6 +221,20 @@ public abstract class ForwardingStorageSystem
       String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
       throws StorageException {
     return forward(target -> target.scrub().checksums(volume, ranges, unitBytes, onRead));
+  }
+
+  @Override
+  public VerifiedStep verify(String pool, long offset, long maxBytes) throws StorageException {
+    return forward(target -> target.scrub().verify(pool, offset, maxBytes));
+  }
+
+  @Override
+  public void confirmChecksums(String pool) throws StorageException {
+    var _ =
+        forward(target -> {
+          target.scrub().confirmChecksums(pool);
+          return true;
+        });
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertyValues;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// @param dataFile the file that stores its data, or null if that is not a file
 /// @param metadataFile the same for its metadata
 /// @param ioErrors null if the system does not count them
+/// @param checksums null unless Lumeo itself verifies the reads of its data
 @RecordBuilder
 public record Pool(
     String uuid,
@@ -50,7 +52,8 @@ public record Pool(
     @Nullable ReplicatedSpace usable,
     @Nullable BackingFile dataFile,
     @Nullable BackingFile metadataFile,
-    @OmitIfNull @Nullable IoErrors ioErrors)
+    @OmitIfNull @Nullable IoErrors ioErrors,
+    @OmitIfNull @Nullable ChecksumStatus checksums)
     implements PoolRecordBuilder.With {
 
   /// The failed operations on the disks under a pool, since they were last cleared.
@@ -97,6 +100,7 @@ public record Pool(
         capabilities,
         RaidLayout.LINEAR,
         PropertyValues.NONE,
+        null,
         null,
         null,
         null,

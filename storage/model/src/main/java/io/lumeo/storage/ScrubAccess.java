@@ -3,13 +3,14 @@ package io.lumeo.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
+import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// Reads and repairs the data of a [StorageSystem] that has no checksums of its own. Needs a pool
-/// with [StorageCapability#SCRUB]. Thread-safe.
+/// Reads and repairs the data of a [StorageSystem] that does not scrub itself. Needs a pool with
+/// [StorageCapability#SCRUB]. Thread-safe.
 public interface ScrubAccess {
   /// Visits the mappings of a thin volume or snapshot that overlap a range, in any order.
   void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
@@ -31,6 +32,22 @@ public interface ScrubAccess {
     var checksums = checksums(volume, ranges, unitBytes);
     onRead.accept(VolumeRange.totalBytes(ranges));
     return checksums;
+  }
+
+  /// Reads the next stored data of a pool from the disk, whichever volumes share it. It records
+  /// what does not match its checksums as damage, and computes those that are missing.
+  ///
+  /// @param offset in the pool's data: 0, or where an earlier step has stopped
+  /// @throws StorageException.Unsupported unless the pool [has checksums][Pool#checksums]
+  default VerifiedStep verify(String pool, long offset, long maxBytes) throws StorageException {
+    throw new StorageException.Unsupported("this system has no checksums of its data");
+  }
+
+  /// Records that a pool's data has been compared with its backups since its checksums were built.
+  ///
+  /// @throws StorageException.Unsupported unless the pool [has checksums][Pool#checksums]
+  default void confirmChecksums(String pool) throws StorageException {
+    throw new StorageException.Unsupported("this system has no checksums of its data");
   }
 
   /// Rewrites damaged sectors in place, for all volumes and snapshots that share them. Durable on

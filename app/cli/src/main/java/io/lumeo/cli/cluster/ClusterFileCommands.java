@@ -197,7 +197,7 @@ public final class ClusterFileCommands {
       name = "mount",
       description = {
         "Mount the cluster's files with FUSE until Ctrl-C (experimental).",
-        "Reads can be random; writes must be sequential. Links and ownership are not supported."
+        "Reads can be random; writes must be sequential. Links are not supported."
       })
   void mount(
       @Mixin ClusterOptions options,

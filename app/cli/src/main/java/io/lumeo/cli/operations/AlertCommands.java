@@ -21,6 +21,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -68,8 +69,13 @@ record AlertCommands(CliSession session) {
         lines,
         () -> {
           printer.table(lines, COLUMNS);
-          lines.forEach(line -> printer.steps(line.title() + ":", line.next()));
+          lines.forEach(line -> printer.steps(line.title() + ":", explanation(line)));
         });
+  }
+
+  private static List<String> explanation(AlertRow alert) {
+    var cause = Stream.of(alert.problem().detail()).filter(detail -> !detail.isEmpty());
+    return Stream.concat(alert.next().stream(), cause.map("Cause: "::concat)).toList();
   }
 
   // --- silences

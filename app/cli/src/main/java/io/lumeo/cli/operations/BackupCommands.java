@@ -12,6 +12,7 @@ import io.lumeo.copies.objects.ObjectLockRequest;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.backup.BackupAccessService;
+import io.lumeo.service.backup.BackupImportService;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.BackupView;
 import io.lumeo.service.backup.ClusterBackupView;
@@ -62,6 +63,7 @@ final class BackupCommands {
           Column.text("HOST", BackupView::host),
           Column.text("POLICY", BackupView::policy),
           Column.text("VERIFIED", BackupCommands::verification),
+          Column.text("NOTE", BackupCommands::note),
           Column.text("WRITER", BackupView::writer).ifWide(),
           Column.text("OWNED", (BackupView backup) -> backup.owned() ? "yes" : "no").ifWide());
 
@@ -401,6 +403,33 @@ final class BackupCommands {
   }
 
   @Command(
+      name = "import",
+      description = "Convert the backups that release 0.1.0 wrote to a bucket.",
+      footer = {"", "The bucket is not changed. Backups in its trash are left out."})
+  int importBackups(
+      @Parameters(
+              index = "0",
+              paramLabel = "SOURCE",
+              description = "s3://BUCKET/PREFIX, or a directory with a copy of it.")
+          String source,
+      @Parameters(index = "1", paramLabel = "REPOSITORY", description = REPOSITORY)
+          String repository,
+      @Option(
+              names = "--cluster",
+              description = "Import a cluster's data backups; REPOSITORY is then a directory.")
+          boolean cluster,
+      @Mixin PasswordOptions password,
+      @Mixin TransferOptions options)
+      throws IOException {
+    var service = new BackupImportService(session.context(options), source);
+    return session.print(
+        options,
+        cluster
+            ? service.importCluster(repository)
+            : service.importVolumes(password.repository(repository, null)));
+  }
+
+  @Command(
       name = "unlock",
       description = "Remove the locks of processes that have died.",
       footer = {
@@ -450,6 +479,17 @@ final class BackupCommands {
     return last.damaged()
         ? "DAMAGED"
         : LocalDate.ofInstant(last.at(), ZoneOffset.UTC) + (last.complete() ? "" : " (sample)");
+  }
+
+  private static @Nullable String note(BackupView backup) {
+    var damage = backup.damage();
+    if (damage != null) {
+      return damage.describe();
+    }
+    if (backup.salvaged()) {
+      return "salvaged from a damaged snapshot";
+    }
+    return backup.crashConsistent() ? "crash-consistent" : null;
   }
 
   /// Parses `3/20`.

@@ -84,9 +84,7 @@ public final class CliCommandRegistry {
             "Back up volumes to an encrypted repository, and restore them.",
             () -> new BackupCommands(session)),
         new SubcommandDefinition(
-            "pool scrub",
-            "Find and repair bit rot with the checksums in backups.",
-            () -> new PoolScrubCommand(session)),
+            "pool scrub", "Find and repair bit rot.", () -> new PoolScrubCommand(session)),
         new SubcommandDefinition(
             "pool move",
             "Move a pool to another disk while it is in use.",

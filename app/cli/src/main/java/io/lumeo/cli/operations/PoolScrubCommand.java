@@ -21,11 +21,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo pool scrub`: compares a pool with the checksums in its backups.
+/// `lumeo pool scrub`: finds and repairs damaged data.
 @Command(
     name = "scrub",
     description = {
-      "Compares the snapshots that have backups with their checksums, and reads all other data, while the pool is in use. The exit code is 14 if damage remains, and 5 if a repository or backup could not be read."
+      "Verifies all data of a pool while it is in use: a Lumeo pool against its checksums, and LVM against its backups. The exit code is 14 if damage remains, and 5 if a backup that it needs could not be read."
     })
 final class PoolScrubCommand implements Callable<Integer> {
   private final CliSession session;
@@ -38,7 +38,7 @@ final class PoolScrubCommand implements Callable<Integer> {
 
   @Option(
       names = "--repair",
-      description = "Rewrite damaged blocks from a backup. Lumeo pools only.")
+      description = "Rewrite damaged data from a backup or copy. Lumeo pools only.")
   private boolean repair;
 
   @Option(
@@ -58,7 +58,7 @@ final class PoolScrubCommand implements Callable<Integer> {
   @Option(
       names = "--repository",
       paramLabel = "REPOSITORY",
-      description = "Use this repository; repeatable (default: all that are known).")
+      description = "Compare with the backups in this repository, and use no other; repeatable.")
   private List<String> repositories = new ArrayList<>();
 
   @Mixin private PasswordOptions access = new PasswordOptions();
@@ -131,9 +131,11 @@ final class PoolScrubCommand implements Callable<Integer> {
     lines.add(report.summary());
     if (report.hasDamage()) {
       lines.add(advice(report));
-    } else if (report.snapshots() == 0 && report.errors().isEmpty()) {
+    } else if (report.uncoveredBytes() > 0 && report.errors().isEmpty()) {
       lines.add(
-          "no snapshot has a backup in a known repository; create a backup, or specify --repository");
+          report.repairable()
+              ? "that data has checksums now, so later damage will be found"
+              : "only data that has a backup can be verified; create a backup, or specify --repository");
     }
     return lines;
   }
@@ -145,7 +147,10 @@ final class PoolScrubCommand implements Callable<Integer> {
       return otherwise;
     }
     if (report.mode() == ScrubMode.CHECK) {
-      return "add --repair to rewrite the data from the backups, or --accept to keep it as it is";
+      return "add --repair to rewrite the data from a backup or copy, or --accept to keep it as it is";
+    }
+    if (report.snapshots() == 0) {
+      return "no known backup or copy has the right data; specify --repository, or " + otherwise;
     }
     return "--repair leaves blocks alone that were written after the backup; use --repair-copies if the damage was copied into them, or "
         + otherwise;

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
@@ -52,8 +53,13 @@ final class PoolCommands {
         "List the pools of all systems, with their usage.",
         "CAPACITY is the data that a pool can hold: USED + RESERVED + FREE. RESERVED is set aside for thick volumes or thin pools, and still empty. PROVISIONED is the total size of the volumes, which may exceed the capacity of a thin pool. Replicas are not counted."
       })
-  void list(
+  int list(
       @Mixin StorageSystemOptions options,
+      @Option(
+              names = "--check",
+              description =
+                  "Exit with 14 if a pool, system, mount or server component has a problem. The alias 'status' does this.")
+          boolean check,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
@@ -68,6 +74,8 @@ final class PoolCommands {
       session.warnIfNoPool(options);
     }
     session.printer(options).list(pools.rows(), columns(pools.rows()));
+    boolean fails = pools.hasFaults() || pools.rows().stream().anyMatch(PoolRow::needsAction);
+    return (check && fails ? ExitCode.DAMAGED : ExitCode.OK).code();
   }
 
   @Command(name = "show", description = "Show the details of a pool.")

@@ -53,7 +53,7 @@ final class SnapshotCommands {
               paramLabel = "SIZE|PERCENT",
               converter = SnapshotStoreSizeConverter.class,
               description =
-                  "Copy-on-write store size of a classic snapshot: 5G, or 50%% of its origin (default: 20%%).")
+                  "Copy-on-write store size of a classic snapshot: 5G, or 50%% of its origin (default: 100%%, or 20%% if space is short).")
           Change.@Nullable StoreSize store,
       @Option(names = "--inactive", description = "Do not activate a thin snapshot.")
           boolean inactive,

@@ -25,8 +25,10 @@ import io.lumeo.service.vm.ClientGrantSpec;
 import io.lumeo.service.vm.DiskImageService;
 import io.lumeo.service.vm.GuestDiskService;
 import io.lumeo.service.vm.ImageFormat;
+import io.lumeo.service.vm.ImportOptions;
 import io.lumeo.service.vm.RemoteVolumeExport;
 import io.lumeo.service.vm.VolumeAccessService;
+import io.lumeo.service.volume.ImportFormat;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeService;
@@ -258,7 +260,7 @@ final class VolumeCommands {
   @Command(
       name = "import",
       description = {
-        "Create a volume from a raw or qcow2 image file, such as a cloud .img.",
+        "Create a volume from a raw, qcow2, VMDK, VDI, VHD or VHDX image file.",
         "Needs qemu-img. Holes and zeroes take no space. An image with a backing file is refused."
       })
   int importImage(
@@ -266,12 +268,26 @@ final class VolumeCommands {
       @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:][POOL/]NAME.")
           StorageAddress address,
       @Parameters(paramLabel = "FILE", description = "The image file.") Path file,
-      @Option(names = "--format", paramLabel = "FORMAT", description = FORMAT)
-          @Nullable ImageFormat format)
+      @Option(
+              names = "--format",
+              paramLabel = "FORMAT",
+              description =
+                  "Image format: raw, qcow2, vmdk, vdi, vhd or vhdx. Default: the file's extension or header.")
+          @Nullable ImportFormat format,
+      @Option(
+              names = "--verbatim",
+              description =
+                  "Import the file's bytes as the disk, even if they start like an image or archive.")
+          boolean verbatim,
+      @Option(
+              names = "--discard-snapshots",
+              description = "Import only the current content of an image with internal snapshots.")
+          boolean discardSnapshots)
       throws IOException {
     var images = new DiskImageService(session.context(options));
+    var reading = new ImportOptions(format, verbatim, discardSnapshots);
     return session.print(
-        options, images.importImage(file, format, poolOf(address), nameOf(address)));
+        options, images.importImage(file, reading, poolOf(address), nameOf(address)));
   }
 
   @Command(

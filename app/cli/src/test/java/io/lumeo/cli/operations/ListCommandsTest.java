@@ -171,6 +171,7 @@ class ListCommandsTest {
     assertThat(lumeo.ok("status")).containsPattern("\npool +warning ");
     write(940);
     assertThat(lumeo.ok("df")).containsPattern("\npool +critical ");
+    assertThat(lumeo.run("status").exitCode()).isEqualTo(14);
     assertThat(lumeo.ok("system show")).containsPattern("\npool .* critical ");
     assertThat(lumeo.fields("pool show"))
         .containsEntry("state", "ok")

@@ -129,6 +129,7 @@ class MigrationCommandsTest {
         .contains("2 MiB transferred", "no agent is running", "lumeo migration finish old:photos");
     assertThat(lumeo.ok("migration list")).containsPattern("new:photos +copying +2.* 0 B");
     write("old", 2, 3);
+    lumeo.ok("volume set old:photos quota=3M max-iops=500");
     lumeo.ok("policy add old:photos --weekly --name named");
     assertThat(lumeo.run("migration", "finish", "old:photos").toString())
         .contains("would no longer protect");
@@ -139,6 +140,9 @@ class MigrationCommandsTest {
         .contains("policy 'daily' selected the old volume");
     assertThat(content("new")).containsExactly(1, 2, 3, 0);
     assertThat(lumeo.ok("volume show new:photos")).contains("family");
+    assertThat(lumeo.ok("volume get new:photos"))
+        .containsPattern("quota +3M")
+        .containsPattern("max-iops +500");
     assertThat(lumeo.ok("policy list")).doesNotContain("move-");
     assertThat(lumeo.ok("audit list --verb migration.finish")).contains("done");
 

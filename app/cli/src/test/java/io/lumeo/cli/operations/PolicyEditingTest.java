@@ -150,7 +150,7 @@ class PolicyEditingTest {
     assertThat(changed.err()).contains("up to 10 writes");
     assertThat(lumeo.run("volume", "set", "vg/data", "--auto-extend").exitCode()).isZero();
     assertThat(lumeo.planned("snapshot create vg/logs@manual"))
-        .anyMatch(line -> line.contains("-l 11"));
+        .anyMatch(line -> line.contains("-l 51"));
 
     Files.writeString(
         file, main + "policies: [{id: logs, volumes: [{name: logs}], schedule: '@daily'}]\n");

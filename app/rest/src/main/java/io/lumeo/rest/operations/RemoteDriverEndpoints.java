@@ -19,7 +19,9 @@ import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.InventoryScope;
+import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -106,6 +108,28 @@ final class RemoteDriverEndpoints implements EndpointGroup {
                 .withDeadline(ApiRoute.LONG_DEADLINE)
                 .consumes(HttpBodyType.one(RemoteDriverMessages.ChecksumRequest.class))
                 .produces(HttpBodyType.one(RemoteDriverMessages.ChecksumList.class)),
+            ApiRoute.of(
+                    "POST",
+                    INVENTORY + "/{uuid}/verify",
+                    "verifies a part of a pool's data against its checksums",
+                    call ->
+                        ApiResponse.ok(
+                            driver.verify(
+                                system(call),
+                                call.pathParam("uuid"),
+                                call.body(RemoteDriverMessages.VerifyRequest.class))))
+                .readOnly()
+                .withDeadline(ApiRoute.LONG_DEADLINE)
+                .consumes(HttpBodyType.one(RemoteDriverMessages.VerifyRequest.class))
+                .produces(HttpBodyType.one(VerifiedStep.class)),
+            ApiRoute.of(
+                    "POST",
+                    INVENTORY + "/{uuid}/confirm",
+                    "records that a pool's data has been compared with its backups",
+                    call ->
+                        ApiResponse.ok(
+                            driver.confirmChecksums(system(call), call.pathParam("uuid"))))
+                .produces(HttpBodyType.one(ChecksumStatus.class)),
             ApiRoute.of(
                     "POST",
                     INVENTORY + "/{uuid}/repair",

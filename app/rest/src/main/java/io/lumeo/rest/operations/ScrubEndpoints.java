@@ -29,7 +29,7 @@ record ScrubEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
         ApiRoute.of(
                 "POST",
                 StorageSystemEndpoints.SYSTEM + "/pools/{pool}/scrub",
-                "compares a pool with the checksums in its backups",
+                "verifies the data of a pool, and repairs it",
                 this::scrub)
             .consumes(HttpBodyType.one(PoolScrubRequest.class))
             .produces(HttpBodyType.one(ScrubReport.class))

@@ -9,6 +9,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeTags;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// @param volumeOptions the `options` that new volumes accepted in that release
 /// @param volumeProperties the properties that its volumes can have
 /// @param ioErrors null if the system does not count the errors of its disks
+/// @param checksums null unless it is a Lumeo pool
 public record StoragePoolView(
     String name,
     String path,
@@ -74,7 +76,8 @@ public record StoragePoolView(
     @JsonSchema(PropertySchemas.PoolPropertyValues.class) Map<String, Object> properties,
     List<PropertyForms.VolumeOption> volumeOptions,
     List<PropertyDefinition> volumeProperties,
-    Pool.@Nullable IoErrors ioErrors) {
+    Pool.@Nullable IoErrors ioErrors,
+    @Nullable ChecksumStatus checksums) {
 
   static StoragePoolView of(
       Inventory inventory, Pool pool, HealthOverview statuses, RemedyCommandTarget commands) {
@@ -117,6 +120,7 @@ public record StoragePoolView(
             .filter(pool.traits()::supports)
             .map(PropertyDefinition::of)
             .toList(),
-        pool.ioErrors());
+        pool.ioErrors(),
+        pool.checksums());
   }
 }

@@ -15,6 +15,7 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeSpace;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -154,6 +155,8 @@ public record VolumeView(
   /// @param holders the names of its holds
   /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
   /// @param isDivergedCopy whether it is a copy that differs from its source
+  /// @param isDamaged whether some of its data is known to be wrong or unreadable
+  /// @param isCrashConsistent whether it is a snapshot of a volume that was in use and not frozen
   /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
   public record Protection(
       boolean isCreatedByPolicy,
@@ -161,6 +164,8 @@ public record VolumeView(
       List<String> holders,
       boolean isIncompleteCopy,
       boolean isDivergedCopy,
+      boolean isDamaged,
+      boolean isCrashConsistent,
       @Nullable Instant backedUpAt) {
     static Protection of(Volume volume) {
       var facts =
@@ -172,6 +177,8 @@ public record VolumeView(
           facts == null ? List.of() : List.copyOf(facts.holds()),
           volume.isIncompleteCopy(),
           volume.tags().contains(VolumeTags.DIVERGED),
+          !VolumeDamage.rangesOf(volume).isEmpty(),
+          volume.isSnapshot() && volume.tags().contains(VolumeTags.CRASH_CONSISTENT),
           VolumeTags.lastBackupIn(volume.tags()).orElse(null));
     }
   }

@@ -2,6 +2,8 @@ package io.lumeo.block.linux;
 
 /// The Linux error numbers that Lumeo handles, and their descriptions.
 public final class Errno {
+  public static final int EPERM = 1;
+
   public static final int ENOENT = 2;
   public static final int EINTR = 4;
   public static final int EIO = 5;
@@ -33,7 +35,7 @@ public final class Errno {
   /// A short description with the symbolic name; only the number for uncommon errors.
   public static String describe(int errno) {
     return switch (errno) {
-      case 1 -> "not permitted (EPERM)";
+      case EPERM -> "not permitted (EPERM)";
       case ENOENT -> "no such file (ENOENT)";
       case EINTR -> "interrupted (EINTR)";
       case EIO -> "input/output error (EIO)";

@@ -3,6 +3,7 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -68,6 +69,7 @@ final class ReplicaCopy {
 
   /// Finds the blocks to copy, and drops the inherited ones that the source lacks. Called first.
   CompletableFuture<Ack> prepare() {
+    checkIsNotTheSource();
     return source
         .mappedBlocks()
         .thenAccept(pending::or)
@@ -112,6 +114,7 @@ final class ReplicaCopy {
     if (changes != before) {
       return FutureCombinators.done();
     }
+    checkIsNotTheSource();
     var needed = new ArrayList<Mutation>();
     for (var change : applied) {
       if (ReplicaWriteSession.punches(change)) {
@@ -156,6 +159,7 @@ final class ReplicaCopy {
 
   /// Deletes the copy, or takes its disk offline. Never fails.
   CompletableFuture<Ack> discard() {
+    checkIsNotTheSource();
     return FutureCombinators.recover(to.applyDurably(store -> store.delete(pid)), to::abandonAfter);
   }
 
@@ -163,6 +167,13 @@ final class ReplicaCopy {
   <T> CompletableFuture<T> orDiscard(CompletableFuture<T> work) {
     return FutureCombinators.recover(
         work, failure -> discard().thenCompose(_ -> failedFuture(failure)));
+  }
+
+  private void checkIsNotTheSource() {
+    Invariant.check(
+        pid != source.pid || !source.isPresent() || !source.disk().equals(to),
+        "an unfinished copy is not the replica in use",
+        pid);
   }
 
   /// Whether all blocks of a write are yet to be copied.
@@ -208,6 +219,7 @@ final class ReplicaCopy {
   }
 
   private CompletableFuture<Ack> writeBlock(int block, byte[] bytes, boolean thin) {
+    checkIsNotTheSource();
     boolean mayShare = inherited.get(block);
     return reservations
         .changeBlock(

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.datanode;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.util.ArrayList;
@@ -45,6 +46,13 @@ final class ReplicaLoader {
     for (var found : all.sorted(newestFirst).toList()) {
       var replica = table.getOrCreate(found.pid());
       if (replica.isPresent()) {
+        Invariant.check(
+            !replica.disk().equals(found.disk())
+                && ReplicaHeader.OLDER_FIRST.compare(found.header(), replica.header()) <= 0,
+            "a duplicate is deleted only if another disk has one as new",
+            found.pid(),
+            found.header(),
+            replica.header());
         outdated.add(found);
       } else {
         replica.heldBlocks = geometry.extentBlocks(); // an upper bound until it is counted

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -236,6 +237,14 @@ final class ReplicaMover {
                     }));
     return copy.orDiscard(finished)
         .thenCompose(header -> {
+          Invariant.check(
+              !copy.target().equals(from)
+                  && !copy.hasPendingBlocks()
+                  && ReplicaHeader.OLDER_FIRST.compare(replica.header(), header) < 0,
+              "a replica is deleted only after its move is complete",
+              replica.pid,
+              replica.header(),
+              header);
           table.put(replica, copy.target(), header);
           return FutureCombinators.recover(
               from.applyDurably(store -> store.delete(replica.pid)),

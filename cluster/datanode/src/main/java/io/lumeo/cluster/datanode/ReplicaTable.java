@@ -2,6 +2,7 @@ package io.lumeo.cluster.datanode;
 
 import static java.util.Objects.requireNonNull;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -195,6 +196,12 @@ final class ReplicaTable {
 
   /// Replaces a header durably. Must run in the replica's queue.
   CompletableFuture<Ack> storeHeader(LocalReplica replica, ReplicaHeader header) {
+    Invariant.check(
+        header.commandIndex() >= replica.commandIndex(),
+        "a header never goes back to an older command",
+        replica.pid,
+        replica.header(),
+        header);
     var disk = replica.disk();
     return disk.applyDurably(store -> store.setHeader(replica.pid, header.encode()))
         .thenApply(done -> {
@@ -206,6 +213,12 @@ final class ReplicaTable {
   /// Durably deletes a replica, if present, and leaves a tombstone. Must run in the replica's
   /// queue.
   CompletableFuture<Ack> delete(LocalReplica replica, long commandIndex) {
+    Invariant.check(
+        !replica.holds(0) || commandIndex >= replica.commandIndex(),
+        "no older command deletes a complete replica",
+        replica.pid,
+        commandIndex,
+        replica.commandIndex());
     replica.fence(replica.supersededError(commandIndex));
     var deleted =
         replica.isPresent()

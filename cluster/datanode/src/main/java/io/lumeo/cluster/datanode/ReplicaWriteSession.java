@@ -3,6 +3,7 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -189,6 +190,7 @@ final class ReplicaWriteSession {
       return FutureCombinators.done();
     }
     var batch = nextBatch();
+    checkMayApply(batch);
     var disk = replica.disk();
     long bytes = batch.stream().mapToLong(ReplicaWriteSession::writtenBytes).sum();
     boolean flush =
@@ -219,6 +221,29 @@ final class ReplicaWriteSession {
                       : onRejected(
                           batch.get(outcome.count()), ClusterException.of(outcome.failure()));
                 }));
+  }
+
+  private void checkMayApply(List<Mutation> batch) {
+    Invariant.check(
+        equals(replica.session)
+            && replica.holds(generation)
+            && replica.header().generation() == generation,
+        "only the session of its generation writes a replica",
+        replica.pid,
+        generation,
+        replica.header());
+    long sequence = applied;
+    for (var change : batch) {
+      sequence++;
+      Invariant.check(
+          change.pid() == replica.pid
+              && change.generation() == generation
+              && change.sequence() == sequence,
+          "changes are applied once and in order",
+          replica.pid,
+          sequence,
+          change.sequence());
+    }
   }
 
   /// Acknowledges the applied changes, and repeats them on the target of a move.

@@ -3,6 +3,7 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -390,6 +391,13 @@ final class ResyncRound {
   private CompletableFuture<Ack> apply(int block, FutureCombinators.AsyncSupplier<Ack> action)
       throws ClusterException {
     checkActive();
+    Invariant.check(
+        replica.session == null
+            && (command.mode() == ResyncMode.RECONCILE || !replica.header().isComplete()),
+        "a resync writes only a fenced replica, which is incomplete unless it is reconciled",
+        replica.pid,
+        command.mode(),
+        replica.header());
     replica.position = null;
     return action
         .begin()

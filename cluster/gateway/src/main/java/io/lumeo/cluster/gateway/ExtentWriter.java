@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -326,6 +327,8 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
 
   private void close() {
     var closing = Objects.requireNonNull(session);
+    Invariant.check(
+        closing.isClean(), "an extent is closed only when it is flushed", closing.slot());
     closing.halt();
     var slot = closing.slot();
     session = null;

@@ -13,10 +13,13 @@ import io.lumeo.nbd.NbdHolderStore;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /// The volumes and snapshots of a cluster as NBD exports, each by its [NbdExportNameResolver].
 ///
@@ -27,6 +30,8 @@ import java.util.Optional;
 ///
 /// Thread-safe.
 public final class GatewayNbdExports implements NbdExportProvider {
+  private static final Duration TAGS_TIMEOUT = Duration.ofSeconds(1);
+
   private final Gateway gateway;
 
   public GatewayNbdExports(Gateway gateway) {
@@ -65,7 +70,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
     if (FileSegment.isHidden(name)) {
       throw new StorageException.NotFound("volume '" + name + "' does not exist");
     }
-    return new VolumeExport(resolve(name, mayStandBy).honoringAsyncWal(), false);
+    return new VolumeExport(gateway, resolve(name, mayStandBy).honoringAsyncWal(), false);
   }
 
   @Override
@@ -84,7 +89,9 @@ public final class GatewayNbdExports implements NbdExportProvider {
   @Override
   public NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
     return new VolumeExport(
-        attach(grant.uuid(), reconnects || grant.readOnly()).honoringAsyncWal(), grant.readOnly());
+        gateway,
+        attach(grant.uuid(), reconnects || grant.readOnly()).honoringAsyncWal(),
+        grant.readOnly());
   }
 
   private static List<NbdGrant> grantsOf(List<VolumeInfo> volumes) {
@@ -129,7 +136,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
     return snapshot ? "snapshot" : "volume";
   }
 
-  private record VolumeExport(ReplicatedVolume device, boolean hasReadOnlyGrant)
+  private record VolumeExport(Gateway gateway, ReplicatedVolume device, boolean hasReadOnlyGrant)
       implements NbdExport {
     @Override
     public boolean readOnly() {
@@ -149,6 +156,21 @@ public final class GatewayNbdExports implements NbdExportProvider {
     @Override
     public Optional<String> uuid() {
       return Optional.of(device.shared().uuid());
+    }
+
+    /// Returns true if no master answers, because writes must not wait for one.
+    @Override
+    public boolean mayBeEncrypted() throws IOException {
+      return GatewayFutures.await(
+          gateway
+              .getCurrent(List.of(device.shared().uuid()))
+              .thenApply(found ->
+                  found.volumes().stream()
+                      .map(VolumeInfo::tags)
+                      .anyMatch(tags ->
+                          VolumeTags.isEncrypted(tags) && !VolumeTags.isIncompleteCopy(tags)))
+              .completeOnTimeout(true, TAGS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+              .exceptionally(_ -> true));
     }
 
     @Override
@@ -182,7 +204,13 @@ public final class GatewayNbdExports implements NbdExportProvider {
     }
 
     @Override
-    public boolean isReplicated() {
+    public void expectReconnects() {
+      device.waitForReplicas();
+    }
+
+    /// Returns true: unflushed writes are only in the memory of the gateway and the datanodes.
+    @Override
+    public boolean needsFlushToSurviveKills() {
       return true;
     }
 

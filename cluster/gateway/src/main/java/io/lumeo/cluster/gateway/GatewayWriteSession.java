@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -141,6 +142,11 @@ final class GatewayWriteSession {
   }
 
   void send(PendingWrite change) {
+    Invariant.check(
+        !slot.shared() && slot.generation() != 0 && change.piece.slot() == slot.index(),
+        "a change goes to the open, unshared extent of its slot",
+        slot,
+        change.piece);
     inFlight.add(change);
     long sequence = sent();
     if (change.isWriteThrough() && sequence > replayed) {
@@ -347,6 +353,12 @@ final class GatewayWriteSession {
       change.onApplied();
     }
     while (durable < flushedByAll) {
+      Invariant.check(
+          durable < applied && durable + unflushed.size() == applied,
+          "only a change that every replica has flushed is forgotten",
+          durable,
+          applied,
+          flushedByAll);
       durable++;
       unflushed.remove().durable.complete(Ack.OK);
     }

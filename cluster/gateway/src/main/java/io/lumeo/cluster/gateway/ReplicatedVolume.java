@@ -7,6 +7,7 @@ import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.io.IOException;
@@ -34,6 +35,7 @@ public final class ReplicatedVolume implements BlockDevice {
   private final Duration closeTimeout;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean honorsAsyncWal;
+  private volatile boolean waitsForReplicas;
 
   ReplicatedVolume(MigratableVolume volume, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.volume = volume;
@@ -47,6 +49,12 @@ public final class ReplicatedVolume implements BlockDevice {
   ReplicatedVolume honoringAsyncWal() {
     honorsAsyncWal = true;
     return this;
+  }
+
+  /// Makes reads wait as long as changes do. A file system that gets an error for a read may abort
+  /// its journal, and lose what it has not written.
+  void waitForReplicas() {
+    waitsForReplicas = true;
   }
 
   MigratableVolume shared() {
@@ -79,7 +87,17 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     check(offset, target.byteSize());
-    target.copyFrom(GatewayFutures.await(volume.read(offset, Math.toIntExact(target.byteSize()))));
+    while (true) {
+      try {
+        target.copyFrom(
+            GatewayFutures.await(volume.read(offset, Math.toIntExact(target.byteSize()))));
+        return;
+      } catch (StorageException.Unavailable e) {
+        if (!waitsForReplicas || !isOutage(e)) {
+          throw e;
+        }
+      }
+    }
   }
 
   @Override
@@ -167,6 +185,13 @@ public final class ReplicatedVolume implements BlockDevice {
               .exceptionally(_ -> Ack.OK)
               .completeOnTimeout(Ack.OK, closeTimeout.toNanos(), TimeUnit.NANOSECONDS));
     }
+  }
+
+  /// Whether a read has timed out because no replica answered.
+  private boolean isOutage(StorageException failure) {
+    return failure.getCause() instanceof ClusterException cause
+        && cause.code() == ClusterException.Code.UNREACHABLE
+        && !volume.hasLostLease();
   }
 
   /// Visits runs of blocks with equal state, skipping null states.

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.store;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.thin.ThinDevice;
@@ -71,6 +72,10 @@ final class BlockRelocator {
     try {
       boolean relocated = device.relocate(offset, headroomBlocks, to -> tryFill(to, content));
       if (relocated) {
+        Invariant.check(
+            dataBlock(device, offset) != from,
+            "buffered pages are dropped only from an unmapped block",
+            from);
         journal.onRelocated(from);
       }
       return relocated;

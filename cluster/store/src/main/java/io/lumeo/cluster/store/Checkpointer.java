@@ -1,5 +1,6 @@
 package io.lumeo.cluster.store;
 
+import io.lumeo.block.Invariant;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
@@ -77,6 +78,11 @@ final class Checkpointer {
   }
 
   private void request(CheckpointPosition mark) throws IOException {
+    Invariant.check(
+        mark.batch() >= requested.batch() && mark.position() >= requested.position(),
+        "the start of the log only advances",
+        requested,
+        mark);
     if (!mark.equals(requested)) {
       relabel(files, label.withPosition(mark.position()));
       requested = mark;

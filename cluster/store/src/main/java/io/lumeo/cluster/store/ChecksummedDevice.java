@@ -3,6 +3,7 @@ package io.lumeo.cluster.store;
 import static io.lumeo.cluster.store.ExtentStoreEncoding.PAGE;
 import static io.lumeo.cluster.store.ExtentStoreEncoding.U32;
 
+import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.BlockInitializingDevice;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.locks.StampedLock;
-import java.util.zip.CRC32C;
 
 /// The pool's data device, with a CRC32C per 4 KiB that is verified on every read. Checksums are
 /// addressed by data block, so extents that share a block share its checksums. Thread-safe.
@@ -69,13 +69,7 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     var stripe = stripe(offset);
     long stamp = stripe.readLock();
     try {
-      if (isAligned(offset, target)) {
-        readPages(offset, target);
-      } else {
-        var pages = allocateCoveringPages(offset, target);
-        readPages(offset - offset % PAGE, pages);
-        target.copyFrom(pages.asSlice(offset % PAGE, target.byteSize()));
-      }
+      PageChecksums.read(offset, target, this::readPages);
     } finally {
       stripe.unlockRead(stamp);
     }
@@ -84,7 +78,7 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     var stripe = stripe(offset);
-    long stamp = isAligned(offset, target) ? stripe.tryReadLock() : 0;
+    long stamp = PageChecksums.isAligned(offset, target) ? stripe.tryReadLock() : 0;
     if (stamp == 0) {
       return false;
     }
@@ -131,28 +125,13 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     var stripe = stripe(offset);
     long stamp = stripe.writeLock();
     try {
-      var pages = isAligned(offset, source) ? source : merged(offset, source);
+      var pages = PageChecksums.merge(offset, source, this::readPages);
       journal.writeData(start, pages);
       journal.write(
           ExtentStoreFileType.CHECKSUMS, start / DATA_BYTES_PER_CHECKSUM_BYTE, checksums(pages));
     } finally {
       stripe.unlockWrite(stamp);
     }
-  }
-
-  /// Returns the pages that `source` overlaps, with `source` applied.
-  private MemorySegment merged(long offset, MemorySegment source) throws IOException {
-    var pages = allocateCoveringPages(offset, source);
-    long head = offset % PAGE;
-    long last = pages.byteSize() - PAGE;
-    if (head != 0) {
-      readPages(offset - head, pages.asSlice(0, PAGE));
-    }
-    if ((head + source.byteSize()) % PAGE != 0 && (head == 0 || last > 0)) {
-      readPages(offset - head + last, pages.asSlice(last, PAGE));
-    }
-    MemorySegment.copy(source, 0, pages, head, source.byteSize());
-    return pages;
   }
 
   @Override
@@ -238,27 +217,14 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
   }
 
   private static MemorySegment checksums(MemorySegment pages) {
-    var result = ExtentStoreEncoding.onHeap(pages.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
-    var buffer = pages.asByteBuffer();
-    var crc = new CRC32C();
-    for (int at = 0; at < pages.byteSize(); at += PAGE) {
-      crc.reset();
-      crc.update(buffer.limit(at + PAGE));
-      result.set(U32, at / DATA_BYTES_PER_CHECKSUM_BYTE, (int) crc.getValue());
-    }
+    var entries = PageChecksums.of(pages);
+    var result = ExtentStoreEncoding.onHeap((long) entries.length * Integer.BYTES);
+    MemorySegment.copy(entries, 0, result, U32, 0, entries.length);
     return result;
   }
 
   private long checksumOffset(long block) {
     return block * blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE;
-  }
-
-  private static boolean isAligned(long offset, MemorySegment bytes) {
-    return offset % PAGE == 0 && bytes.byteSize() % PAGE == 0;
-  }
-
-  private static MemorySegment allocateCoveringPages(long offset, MemorySegment bytes) {
-    return ExtentStoreEncoding.onHeap(Math.ceilDiv(offset % PAGE + bytes.byteSize(), PAGE) * PAGE);
   }
 
   private StampedLock stripe(long offset) {

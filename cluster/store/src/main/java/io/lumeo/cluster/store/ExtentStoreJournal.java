@@ -1,5 +1,6 @@
 package io.lumeo.cluster.store;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.thin.BlockInitializingDevice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -109,8 +110,23 @@ final class ExtentStoreJournal {
   }
 
   private void writeInPlace(long offset, MemorySegment pages) throws IOException {
+    checkUnreferenced(offset, pages.byteSize());
     file(ExtentStoreFileType.DATA).write(offset, pages);
     writeback.onDirtied(ExtentStoreFileType.DATA, offset, pages.byteSize());
+  }
+
+  /// Guards every change of the data file that is not in the log.
+  private void checkUnreferenced(long offset, long lengthBytes) {
+    long block = offset / blockBytes;
+    long batch = batches.open().number;
+    Invariant.check(
+        offset % blockBytes + lengthBytes <= blockBytes
+            && recent.isReassignedIn(block, batch)
+            && !recent.isOrigin(block),
+        "only a block that is new in the open batch bypasses the log",
+        offset,
+        lengthBytes,
+        batch);
   }
 
   private void recordBypass(long lengthBytes) {
@@ -136,6 +152,7 @@ final class ExtentStoreJournal {
   void zeroBlock(long block) throws IOException {
     var open = batches.open();
     if (recent.markAllocated(block, open.number)) {
+      checkUnreferenced(block * blockBytes, blockBytes);
       file(ExtentStoreFileType.DATA).zero(block * blockBytes, blockBytes);
       open.markFilledInPlace(block);
       open.addCopy(new JournalBatch.BlockCopy(block, BlockInitializingDevice.ZEROES));
@@ -162,6 +179,13 @@ final class ExtentStoreJournal {
 
   /// Records that the open batch frees the data blocks from `begin` to `end`, exclusive.
   void freeBlocks(long begin, long end) {
+    Invariant.check(
+        0 <= begin
+            && begin <= end
+            && end * blockBytes <= file(ExtentStoreFileType.DATA).sizeBytes(),
+        "freed blocks are in the data file",
+        begin,
+        end);
     recent.free(begin, end, batches.open().number);
     freedBytes.addAndGet((end - begin) * blockBytes);
   }
@@ -183,9 +207,7 @@ final class ExtentStoreJournal {
 
   /// Reads a data block that [#isFullyBuffered].
   void readBuffered(long block, MemorySegment target) {
-    if (!isFullyBuffered(block)) {
-      throw new IllegalStateException("the open batch lacks pages of data block " + block);
-    }
+    Invariant.check(isFullyBuffered(block), "the open batch has every page of the block", block);
     batches.open().overlay(ExtentStoreFileType.DATA, block * blockBytes, target);
   }
 
@@ -211,6 +233,11 @@ final class ExtentStoreJournal {
   /// Ends the open batch, which is to be committed next.
   void seal() {
     var open = batches.open();
+    Invariant.check(
+        committedBatch == open.number - 1,
+        "a batch is dropped only after its commit",
+        committedBatch,
+        open.number);
     batches = new ActiveBatches(new JournalBatch(open.number + 1), open);
   }
 
@@ -218,7 +245,13 @@ final class ExtentStoreJournal {
   void commit() throws IOException {
     var batch = batches.sealed();
     if (!batch.isEmpty()) {
+      long position = log.end();
       append(batch);
+      Invariant.check(
+          log.end() - position == WriteAheadLog.sectorsFor(records.entry().byteSize()),
+          "an entry is logged before it is written in place",
+          position,
+          log.end());
       RedoRecordBuffer.writeBack(records.entry(), files);
       // Recording the log's end in another file detects a truncated log without an extra flush.
       file(ExtentStoreFileType.EXTENTS).writeLabel(label.withPosition(log.end()));
@@ -263,11 +296,11 @@ final class ExtentStoreJournal {
     if (!hasLogSpace(sectors)) {
       checkpointer.runNow(committed());
     }
-    if (!hasLogSpace(sectors)) {
-      throw new IllegalStateException(
-          "a batch of %d sectors does not fit in a write-ahead log of %d sectors"
-              .formatted(sectors, label.logSectors()));
-    }
+    Invariant.check(
+        hasLogSpace(sectors),
+        "an entry overwrites none that a replay needs",
+        sectors,
+        label.logSectors());
   }
 
   private boolean hasLogSpace(long sectors) {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.store;
 import static io.lumeo.cluster.store.ExtentStoreEncoding.U32;
 import static io.lumeo.cluster.store.ExtentStoreEncoding.U64;
 
+import io.lumeo.block.Invariant;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinDeviceId;
@@ -148,6 +149,14 @@ final class ExtentTable {
 
   synchronized void delete(long pid) throws IOException {
     var row = row(pid);
+    var stored = ExtentStoreEncoding.onHeap(ROW_BYTES);
+    journal.read(ExtentStoreFileType.EXTENTS, offset(row), stored);
+    Invariant.check(
+        stored.get(U64, PID) == pid,
+        "a deleted device belongs to its extent",
+        row.id,
+        stored.get(U64, PID),
+        pid);
     rows.remove(pid);
     var device = row.device;
     if (device != null) {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.store;
 
+import io.lumeo.block.Invariant;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Collection;
@@ -73,6 +74,10 @@ final class RecentBlockTracker {
     origins.put(block, batch);
   }
 
+  synchronized boolean isOrigin(long block) {
+    return origins.containsKey(block);
+  }
+
   synchronized boolean hasOriginAmong(Collection<Long> blocks) {
     return !origins.isEmpty() && blocks.stream().anyMatch(origins::containsKey);
   }
@@ -113,6 +118,7 @@ final class RecentBlockTracker {
       while (end - begin < PUNCH_STEP_BLOCKS
           && unpunched.get(end)
           && !reassigned.containsKey((long) end)) {
+        Invariant.check(!isOrigin(end), "no replay reads a block that is punched", end);
         end++;
       }
       unpunched.clear(begin, end);

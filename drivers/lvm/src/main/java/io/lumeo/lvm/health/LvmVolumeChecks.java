@@ -95,6 +95,9 @@ record LvmVolumeChecks(LvmHealthCheckContext host, ProblemCollector problems) {
 
   /// A clone is rightly skipped at boot until its file system is known to have a UUID of its own.
   private boolean mayHaveDuplicateUuid(Volume volume) {
+    if (VolumeTags.hasDeparted(volume.tags())) {
+      return true;
+    }
     if (volume.origin() == null) {
       return false;
     }

@@ -208,11 +208,9 @@ public final class FileSystemContentVerifier {
         var result = match.files().copy(match.node(), target, keepsPrivileges);
         if (result.succeeded()) {
           results.add(new CheckOutcome(check, true, copy));
-          if (!result.stdout().isEmpty()) {
-            results.add(
-                new CheckOutcome(
-                    SnapshotInspectionReport.PRIVILEGES, true, UntrustedFileCopy.DROPPED));
-          }
+          UntrustedFileCopy.describeDropped(result.stdout(), match.node().name())
+              .map(dropped -> new CheckOutcome(SnapshotInspectionReport.PRIVILEGES, true, dropped))
+              .ifPresent(results::add);
           copied.add(copy);
         } else {
           addFailure(check, HumanFormat.sanitize(result.errorLine()));

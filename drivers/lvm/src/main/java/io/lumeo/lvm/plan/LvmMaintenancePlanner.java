@@ -19,6 +19,7 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       case RESIZE -> resize();
       case MONITOR -> monitor(context.volume(change.target()));
       case AUTOACTIVATE -> autoactivate(context.volume(change.target()));
+      case SKIP -> skipActivation(context.volume(change.target()));
     };
   }
 
@@ -128,6 +129,19 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             step(Message.of("clear the activation skip flag of %s", name), "lvchange", "-kn", name)
                 .withPreconditions(new PlanStepCondition.Named(volume.uuid(), volume.name())))
         .expect("%s is activated with its volume group from now on", name)
+        .build();
+  }
+
+  private ExecutablePlan<LvmPlanStep> skipActivation(LogicalVolumeRow volume) throws Refused {
+    var name = volume.fullName();
+    LvmChangeValidator.requireVisible(volume);
+    return builder
+        .affects(volume)
+        .backUp()
+        .step(
+            step(Message.of("set the activation skip flag of %s", name), "lvchange", "-ky", name)
+                .withPreconditions(new PlanStepCondition.Named(volume.uuid(), volume.name())))
+        .expect("%s is no longer activated with its volume group", name)
         .build();
   }
 

@@ -52,8 +52,11 @@ final class ThinDumpParser extends XmlTagChannel {
   private void add(String tag, long firstBlock, long dataBlock, long blocks) {
     long begin = firstBlock * blockBytes;
     long end = begin + blocks * blockBytes;
-    visitor.accept(new MappedRange(begin, end - begin, dataBlock * blockBytes));
-    if (attribute(tag, "time") >= creationTime) {
+    long time = attribute(tag, "time");
+    // The clock has advanced since an inherited mapping, so a reuse of its block gets a later time.
+    var generation = time < creationTime ? Long.valueOf(time) : null;
+    visitor.accept(new MappedRange(begin, end - begin, dataBlock * blockBytes, generation));
+    if (generation == null) {
       return;
     }
     if (!inherited.isEmpty() && inherited.getLast().end() == begin) {

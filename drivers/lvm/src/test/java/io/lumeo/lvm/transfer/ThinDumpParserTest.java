@@ -29,7 +29,12 @@ class ThinDumpParserTest {
             </superblock>
             """));
 
-    assertThat(mappings).hasSize(5).contains(new MappedRange(0, 2 << 16, 10 << 16));
+    assertThat(mappings)
+        .hasSize(5)
+        .contains(
+            new MappedRange(0, 2 << 16, 10 << 16, 0L),
+            new MappedRange(2 << 16, 1 << 16, 40 << 16, 4L),
+            new MappedRange(3 << 16, 1 << 16, 41 << 16));
     assertThat(parser.inherited())
         .containsExactly(new VolumeRange(0, 3 << 16), new VolumeRange(4 << 16, 1 << 16));
   }

@@ -9,7 +9,14 @@ public record BadRange(long begin, long end, State state) {
     /// The move that is in progress could not copy it.
     UNCOPIED,
     /// It was left behind on an earlier disk. Reads fail, instead of returning zeroes.
-    LOST
+    LOST,
+    /// It does not match its checksums. Reads fail, even if those are lost.
+    CORRUPT;
+
+    /// Whether reads fail without asking the disk.
+    public boolean failsReads() {
+      return this == LOST || this == CORRUPT;
+    }
   }
 
   BadRange with(State other) {

@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The error counts and bad ranges of a pool, like those of `zpool status` and md's bad block log.
@@ -30,6 +32,14 @@ public final class DiskErrorLog implements Closeable {
 
   /// Further failures are only counted.
   private static final int MAX_FAILED_RANGES = 1024;
+
+  /// Further corruption is left to the checksums, until some of this is repaired.
+  private static final int MAX_CORRUPT_RANGES = 4096;
+
+  private static final long MAX_CORRUPT_BYTES = 1L << 30;
+
+  /// With more bad blocks, their locations are saved together.
+  private static final int MAX_BLOCKS_SAVED_SINGLY = 64;
 
   private final long blockBytes;
   private volatile DiskErrorCounts counts = DiskErrorCounts.NONE;
@@ -94,11 +104,43 @@ public final class DiskErrorLog implements Closeable {
     return Map.copyOf(virtualBlocks);
   }
 
-  /// Records where a data block is mapped, if it is bad.
-  public synchronized void locate(long dataBlock, long virtualBlock) {
+  /// Records where a data block is mapped, if it is bad. Returns whether that is new.
+  public synchronized boolean locate(long dataBlock, long virtualBlock) {
     if (isBad(dataBlock)
         && !Objects.equals(virtualBlocks.put(dataBlock, virtualBlock), virtualBlock)) {
-      trySave();
+      isDirty = true;
+      if (virtualBlocks.size() <= MAX_BLOCKS_SAVED_SINGLY) {
+        trySave();
+      }
+      return true;
+    }
+    return false;
+  }
+
+  /// Records that the bytes `[begin, end)` do not match their checksums. It is saved when they are
+  /// [located][#locate].
+  ///
+  /// @return false if the log is full
+  public synchronized boolean recordCorrupt(long begin, long end) {
+    var known =
+        ranges.values().stream()
+            .filter(it -> it.state() == BadRange.State.CORRUPT)
+            .collect(Collectors.summarizingLong(it -> it.end() - it.begin()));
+    if (known.getCount() >= MAX_CORRUPT_RANGES || known.getSum() >= MAX_CORRUPT_BYTES) {
+      return rangesIn(begin, end).stream().mapToLong(it -> it.end() - it.begin()).sum()
+          == end - begin;
+    }
+    add(new BadRange(begin, end, BadRange.State.CORRUPT));
+    return true;
+  }
+
+  /// Forgets the corruption of bytes that match their checksums again. Durable on return.
+  public void clearCorrupt(long begin, long end) throws IOException {
+    if (rangesIn(begin, end).stream().anyMatch(it -> it.state() == BadRange.State.CORRUPT)) {
+      synchronized (this) {
+        remove(begin, end, BadRange.State.CORRUPT::equals);
+        save();
+      }
     }
   }
 
@@ -109,9 +151,9 @@ public final class DiskErrorLog implements Closeable {
     save();
   }
 
-  /// Declares the present content of a range good. Durable on return if it had been lost.
+  /// Declares the present content of a range good. Durable on return if its reads had failed.
   public synchronized void markGood(long begin, long end) throws IOException {
-    boolean wasLost = isLost(begin, end);
+    boolean wasLost = firstFailingReads(begin, end).isPresent();
     remove(begin, end, _ -> true);
     if (wasLost) {
       save();
@@ -130,7 +172,10 @@ public final class DiskErrorLog implements Closeable {
     var lost = new TreeMap<Long, BadRange>();
     ranges.values().stream()
         .filter(range -> range.state() != BadRange.State.FAILED)
-        .forEach(range -> lost.put(range.begin(), range.with(BadRange.State.LOST)));
+        .forEach(range ->
+            lost.put(
+                range.begin(),
+                range.state().failsReads() ? range : range.with(BadRange.State.LOST)));
     guard.run(MirrorTarget.Deadline.SYNC, () -> write(target, kept, lost.values()));
     commit.run();
     file = target;
@@ -145,11 +190,16 @@ public final class DiskErrorLog implements Closeable {
     next.replaceAll((_, range) ->
         range.state() == BadRange.State.UNCOPIED ? range.with(BadRange.State.FAILED) : range);
     ranges = next;
-    close();
+    saveIfChanged();
   }
 
   @Override
-  public synchronized void close() {
+  public void close() {
+    saveIfChanged();
+  }
+
+  /// Writes the log if it has unsaved changes and the disk allows.
+  public synchronized void saveIfChanged() {
     if (isDirty) {
       trySave();
     }
@@ -159,9 +209,10 @@ public final class DiskErrorLog implements Closeable {
     return blockBytes;
   }
 
-  boolean isLost(long begin, long end) {
-    return !ranges.isEmpty()
-        && rangesIn(begin, end).stream().anyMatch(range -> range.state() == BadRange.State.LOST);
+  Optional<BadRange> firstFailingReads(long begin, long end) {
+    return ranges.isEmpty()
+        ? Optional.empty()
+        : rangesIn(begin, end).stream().filter(range -> range.state().failsReads()).findFirst();
   }
 
   /// @param range null if no data is known to be affected
@@ -174,14 +225,7 @@ public final class DiskErrorLog implements Closeable {
                     .filter(known -> known.state() == BadRange.State.FAILED)
                     .count()
                 < MAX_FAILED_RANGES)) {
-      var next = without(range.begin(), range.end(), BadRange.State.FAILED::equals);
-      long at = range.begin();
-      for (var worse : overlapping(next, range.begin(), range.end())) {
-        put(next, at, worse.begin(), range.state());
-        at = worse.end();
-      }
-      put(next, at, range.end(), range.state());
-      publish(next);
+      add(range);
     }
     isDirty = true;
     if (range == null || range.state() != BadRange.State.UNCOPIED) {
@@ -195,6 +239,19 @@ public final class DiskErrorLog implements Closeable {
 
   synchronized void markCopied(long begin, long end) {
     remove(begin, end, BadRange.State.UNCOPIED::equals);
+  }
+
+  /// Replaces only failed ranges, because the other states say more.
+  private void add(BadRange range) {
+    var next = without(range.begin(), range.end(), BadRange.State.FAILED::equals);
+    long at = range.begin();
+    for (var worse : overlapping(next, range.begin(), range.end())) {
+      put(next, at, worse.begin(), range.state());
+      at = worse.end();
+    }
+    put(next, at, range.end(), range.state());
+    ranges = next;
+    isDirty = true;
   }
 
   private void remove(long begin, long end, Predicate<BadRange.State> isRemoved) {
@@ -256,7 +313,8 @@ public final class DiskErrorLog implements Closeable {
     }
   }
 
-  private void save() throws IOException {
+  /// Writes the log durably.
+  public synchronized void save() throws IOException {
     isDirty = true;
     write(file, counts, ranges.values());
     isDirty = false;

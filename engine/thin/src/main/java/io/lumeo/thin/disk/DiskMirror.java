@@ -101,6 +101,11 @@ public final class DiskMirror implements BlockDevice {
     }
   }
 
+  /// Whether this copies `other`.
+  public boolean isOf(PoolDisk other) {
+    return disk.equals(other);
+  }
+
   BlockDevice source() {
     return source;
   }

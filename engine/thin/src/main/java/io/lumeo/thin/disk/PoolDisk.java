@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.concurrent.locks.StampedLock;
 import java.util.stream.Stream;
 
-/// A pool's data or metadata device. All of the pool's I/O passes here, so that no error goes
-/// unrecorded, and so that the device can be replaced while it is in use. Thread-safe.
+/// A pool's data, metadata or checksum device. All of the pool's I/O passes here, so that no error
+/// goes unrecorded, and so that the device can be replaced while it is in use. Thread-safe.
 public final class PoolDisk implements BlockDevice {
   private static final int GATES = 64;
 
@@ -106,7 +106,7 @@ public final class PoolDisk implements BlockDevice {
 
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
-    requireNotLost(offset, target.byteSize());
+    requireReadable(offset, target.byteSize());
     io.measure(
         IoOperation.READ,
         target.byteSize(),
@@ -115,7 +115,12 @@ public final class PoolDisk implements BlockDevice {
 
   @Override
   public void readUncached(long offset, MemorySegment target) throws IOException {
-    requireNotLost(offset, target.byteSize());
+    requireReadable(offset, target.byteSize());
+    readMedium(offset, target);
+  }
+
+  /// Like [#readUncached], but also returns content that is known to be wrong.
+  public void readMedium(long offset, MemorySegment target) throws IOException {
     io.measure(
         IoOperation.READ,
         target.byteSize(),
@@ -275,8 +280,12 @@ public final class PoolDisk implements BlockDevice {
     return isData && !errors.rangesIn(offset, offset + lengthBytes).isEmpty();
   }
 
-  private void requireNotLost(long offset, long lengthBytes) throws IOException {
-    if (isData && errors.isLost(offset, offset + lengthBytes)) {
+  private void requireReadable(long offset, long lengthBytes) throws IOException {
+    var bad = isData ? errors.firstFailingReads(offset, offset + lengthBytes).orElse(null) : null;
+    if (bad != null && bad.state() == BadRange.State.CORRUPT) {
+      throw new CorruptDataException(bad.begin());
+    }
+    if (bad != null) {
       throw new IOException(
           "cannot read the pool's data at %d+%d: it was unreadable when the pool was moved"
               .formatted(offset, lengthBytes));

@@ -28,7 +28,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +71,15 @@ public final class PoolMetadata {
   private long detailsRoot;
   private int snapshotTime;
   private long transactionId;
-  private long heldRoot;
+
+  /// Also read without the metadata lock.
+  private volatile long checksumStamp;
+
+  /// The latest time that a [#guard] has stored. The superblock's clock must not be earlier.
+  private int guardTime;
+
+  /// Also read without the metadata lock.
+  private volatile long heldRoot;
 
   /// Also read without the metadata lock.
   private volatile boolean needsCheck;
@@ -138,6 +148,7 @@ public final class PoolMetadata {
     metadata.snapshotTime = superblock.snapshotTime();
     metadata.transactionId = superblock.transactionId();
     metadata.heldRoot = superblock.heldRoot();
+    metadata.checksumStamp = superblock.checksumStamp();
     metadata.needsCheck = superblock.needsCheck();
     metadata.deviceCount = metadata.countDevices();
     return metadata;
@@ -239,6 +250,10 @@ public final class PoolMetadata {
 
   public long heldRoot() {
     return heldRoot;
+  }
+
+  public long checksumStamp() {
+    return checksumStamp;
   }
 
   public boolean needsCheck() {
@@ -644,7 +659,7 @@ public final class PoolMetadata {
     begin();
     markChanged(to);
     markChanged(from);
-    snapshotTime++;
+    snapshotTime = nextRollbackTime();
     transaction.increment(from.root);
     long oldRoot = to.root;
     long oldMappedBlocks = to.mappedBlocks;
@@ -738,11 +753,20 @@ public final class PoolMetadata {
   /// stale count causes at worst an unnecessary copy.
   public boolean isShared(ThinDeviceState state, long virtualBlock, long mapping)
       throws IOException {
-    if (durabilityUnknown) {
-      return true;
-    }
-    if (BlockMapping.time(mapping) >= state.snapshotTime) {
-      return false;
+    return durabilityUnknown
+        || (heldRoot != 0 && checksumStamp != 0 && !state.hasCurrentCounts)
+        || isSharedInThisCommit(state, virtualBlock, mapping);
+  }
+
+  /// Like [#isShared], but assumes that the disk has this commit.
+  public boolean isSharedInThisCommit(ThinDeviceState state, long virtualBlock, long mapping)
+      throws IOException {
+    // The recovery of checksums skips what a metadata snapshot shares, so that must not be
+    // overwritten.
+    if (BlockMapping.time(mapping) >= state.snapshotTime && (heldRoot == 0 || checksumStamp == 0)) {
+      // The times allow a write in place. The count must agree, unless a metadata snapshot adds to
+      // it.
+      return heldRoot == 0 && referencesTo(BlockMapping.dataBlock(mapping)) > 1;
     }
     long stamp = state.tree.readLock();
     try {
@@ -751,6 +775,11 @@ public final class PoolMetadata {
     } finally {
       state.tree.unlockRead(stamp);
     }
+  }
+
+  /// Returns the reference count of a data block, or 3 if it is higher. Takes no pool lock.
+  public int referencesTo(long dataBlock) throws IOException {
+    return dataMap.cappedCount(dataBlock);
   }
 
   /// Reserves a free data block, in memory only. Returns -1 if none is available before the next
@@ -794,6 +823,7 @@ public final class PoolMetadata {
   }
 
   private void map(ThinDeviceState state, long virtualBlock, long dataBlock) throws IOException {
+    guard(state);
     long stamp = state.tree.writeLock();
     try {
       state.root =
@@ -830,6 +860,21 @@ public final class PoolMetadata {
     } finally {
       state.tree.unlockRead(stamp);
     }
+  }
+
+  /// Returns at most `limit` mappings from `begin` on, as data blocks by virtual block.
+  public NavigableMap<Long, Long> mappings(ThinDeviceState state, long begin, int limit)
+      throws IOException {
+    var found = new TreeMap<Long, Long>();
+    forEachMapping(
+        state,
+        begin,
+        Long.MAX_VALUE,
+        (virtualBlock, mapping) -> {
+          found.put(virtualBlock, BlockMapping.dataBlock(mapping));
+          return found.size() < limit;
+        });
+    return found;
   }
 
   /// A visitor for block mappings.
@@ -931,6 +976,7 @@ public final class PoolMetadata {
     }
     begin();
     storeChangedDevices();
+    states.values().forEach(state -> state.hasCurrentCounts = false);
     var none = new SpaceMapRoot(0, 0, 0, 0);
     var copy = transaction.newBlock(MetadataBlockKind.SUPERBLOCK);
     superblock(none, none).asMetadataSnapshot().write(copy.bytes());
@@ -985,6 +1031,37 @@ public final class PoolMetadata {
     durabilityUnknown = true;
   }
 
+  /// Sets the [stamp][Superblock#checksumStamp] of the next commits.
+  public void setChecksumStamp(long stamp) {
+    begin();
+    checksumStamp = stamp;
+  }
+
+  /// Makes the kernel take the present mappings of a device for shared, so that it cannot overwrite
+  /// their blocks without a commit, which erases the stamp.
+  public void guard(ThinDeviceId id) throws IOException {
+    var state = device(id);
+    if (state.mappedBlocks > 0) {
+      begin();
+      markChanged(state);
+      guard(state);
+    }
+  }
+
+  /// The commit looks as if the device had been snapshotted at the next tick. Half of the clock is
+  /// left to real snapshots.
+  private void guard(ThinDeviceState state) {
+    if (checksumStamp != 0 && snapshotTime < BlockMapping.MAX_TIME / 2) {
+      guardTime = snapshotTime + 1;
+      state.guardTime = guardTime;
+    }
+  }
+
+  /// Returns the snapshot time that the next rollback gives its devices. No [#guard] has it before.
+  public int nextRollbackTime() {
+    return snapshotTime + (checksumStamp != 0 && snapshotTime < BlockMapping.MAX_TIME / 2 ? 2 : 1);
+  }
+
   public void release(FreedBlockSet freed) {
     dataMap.release(freed);
   }
@@ -1024,7 +1101,8 @@ public final class PoolMetadata {
     for (var state : changedDevices) {
       topLevelRoot = topLevel.insert(topLevelRoot, state.id.value(), state.root);
       detailsRoot =
-          details.insert(detailsRoot, state.id.value(), DeviceDetailsLayout.write(state.details()));
+          details.insert(
+              detailsRoot, state.id.value(), DeviceDetailsLayout.write(state.storedDetails()));
     }
     for (var state : changedDevices) {
       state.changed = false;
@@ -1057,7 +1135,7 @@ public final class PoolMetadata {
   private Superblock superblock(SpaceMapRoot dataRoot, SpaceMapRoot metadataRoot) {
     return new Superblock(
         needsCheck ? Superblock.NEEDS_CHECK : 0,
-        snapshotTime,
+        Math.max(snapshotTime, guardTime),
         transactionId,
         heldRoot,
         dataRoot,
@@ -1065,7 +1143,8 @@ public final class PoolMetadata {
         topLevelRoot,
         detailsRoot,
         dataBlockSectors,
-        formattedBlocks);
+        formattedBlocks,
+        checksumStamp);
   }
 
   private void begin() {
@@ -1079,6 +1158,7 @@ public final class PoolMetadata {
     }
     topLevelRoot = topLevel.insert(topLevelRoot, state.id.value(), state.root);
     state.changed = true;
+    state.hasCurrentCounts = true;
     states.put(state.id, state);
     changedDevices.add(state);
   }

@@ -32,6 +32,9 @@ import java.nio.ByteOrder;
 /// @param detailsRoot root of the device details tree
 /// @param dataBlockSectors size of a data block in sectors
 /// @param metadataBlocks size of the metadata device when it was formatted; never updated
+/// @param checksumStamp ties the pool's checksum file to this commit; 0 is none. It is in the
+///   unused end of the data space map's root, which the kernel and its tools overwrite with every
+///   commit
 @RecordBuilder
 public record Superblock(
     int flags,
@@ -43,7 +46,8 @@ public record Superblock(
     long mappingRoot,
     long detailsRoot,
     int dataBlockSectors,
-    long metadataBlocks)
+    long metadataBlocks,
+    long checksumStamp)
     implements SuperblockRecordBuilder.With {
 
   public static final int NEEDS_CHECK = 1;
@@ -87,6 +91,7 @@ public record Superblock(
   private static final long TRANSACTION_ID = offset("trans_id");
   private static final long HELD_ROOT = offset("held_root");
   private static final long DATA_MAP = offset("data_space_map_root");
+  private static final long CHECKSUM_STAMP = DATA_MAP + SpaceMapRoot.BYTES - Long.BYTES;
   private static final long METADATA_MAP = offset("metadata_space_map_root");
   private static final long MAPPING_ROOT = offset("data_mapping_root");
   private static final long DETAILS_ROOT = offset("device_details_root");
@@ -113,6 +118,7 @@ public record Superblock(
     block.set(U64, TRANSACTION_ID, transactionId);
     block.set(U64, HELD_ROOT, heldRoot);
     dataMap.write(block, DATA_MAP);
+    block.set(U64, CHECKSUM_STAMP, checksumStamp);
     metadataMap.write(block, METADATA_MAP);
     block.set(U64, MAPPING_ROOT, mappingRoot);
     block.set(U64, DETAILS_ROOT, detailsRoot);
@@ -124,7 +130,7 @@ public record Superblock(
   /// Returns the copy stored for a metadata snapshot: no held root and no space maps.
   Superblock asMetadataSnapshot() {
     var none = new SpaceMapRoot(0, 0, 0, 0);
-    return with().heldRoot(0).dataMap(none).metadataMap(none).build();
+    return with().heldRoot(0).dataMap(none).metadataMap(none).checksumStamp(0).build();
   }
 
   /// Parses and validates the superblock in `block`, which was read from `blockNumber`. The kernel
@@ -203,7 +209,8 @@ public record Superblock(
         block.get(U64, MAPPING_ROOT),
         block.get(U64, DETAILS_ROOT),
         dataBlockSectors,
-        block.get(U64, METADATA_BLOCKS));
+        block.get(U64, METADATA_BLOCKS),
+        block.get(U64, CHECKSUM_STAMP));
   }
 
   /// Reads the mapping root field without validation. It may be intact in a damaged superblock.

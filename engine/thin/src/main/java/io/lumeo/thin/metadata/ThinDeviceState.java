@@ -24,9 +24,16 @@ public final class ThinDeviceState {
   public volatile long mappedBlocks;
   public volatile int snapshotTime;
 
+  /// The snapshot time to store, if that is later; see [PoolMetadata#guard].
+  int guardTime;
+
   /// Whether the running transaction has modified this device. If so, its path in the top-level
   /// tree is unshared, and its entry there is stale.
   public boolean changed;
+
+  /// Whether the reference counts show what it shares with the metadata snapshot. They do once its
+  /// path in the top-level tree has been unshared.
+  volatile boolean hasCurrentCounts;
 
   /// The position in the pool's mapping log after the last change of its mappings.
   public volatile long logPosition;
@@ -93,6 +100,11 @@ public final class ThinDeviceState {
 
   public ThinDeviceDetails details() {
     return new ThinDeviceDetails(id, mappedBlocks, transactionId, creationTime, snapshotTime);
+  }
+
+  ThinDeviceDetails storedDetails() {
+    return new ThinDeviceDetails(
+        id, mappedBlocks, transactionId, creationTime, Math.max(snapshotTime, guardTime));
   }
 
   /// Adjusts the mapped block count. The caller holds the metadata lock, so there is no concurrent

@@ -76,7 +76,12 @@ final class PoolMetadataBuilder {
   /// Commits the metadata.
   ///
   /// @param devices the details of exactly the added devices
-  void finish(Collection<ThinDeviceDetails> devices, int snapshotTime, long transactionId)
+  /// @param checksumStamp 0 unless the pool's checksums are known to describe its data
+  void finish(
+      Collection<ThinDeviceDetails> devices,
+      int snapshotTime,
+      long transactionId,
+      long checksumStamp)
       throws IOException {
     loader.finish();
     var details = new BTree(transaction, BTreeValueType.plain(DeviceDetailsLayout.BYTES));
@@ -98,7 +103,8 @@ final class PoolMetadataBuilder {
             topLevelRoot,
             detailsRoot,
             dataBlockSectors,
-            transaction.blockCount())
+            transaction.blockCount(),
+            checksumStamp)
         .write(block);
     sealed.write(block);
   }

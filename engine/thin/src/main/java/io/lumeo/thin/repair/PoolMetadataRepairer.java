@@ -277,7 +277,11 @@ final class PoolMetadataRepairer {
       latestTime = Math.max(latestTime, superblock.snapshotTime());
     }
     int now = Math.min(latestTime + 1, BlockMapping.MAX_TIME);
-    builder.finish(devices.stream().map(old -> snapshotted(old, now)).toList(), now, transactionId);
+    builder.finish(
+        devices.stream().map(old -> snapshotted(old, now)).toList(),
+        now,
+        transactionId,
+        superblock == null ? 0 : superblock.checksumStamp());
   }
 
   /// Keeps the old snapshot time if it is still needed to resolve an interrupted rollback.

@@ -70,7 +70,7 @@ final class PoolMetadataRestorer {
       }
     }
     dump.requireEnd();
-    builder.finish(devices.values(), time, transactionId);
+    builder.finish(devices.values(), time, transactionId, 0);
     return devices;
   }
 

@@ -1,39 +1,86 @@
 package io.lumeo.thin.volume;
 
-import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// A cache of open external origins: the files and devices outside the pool that serve reads of
 /// holes. Each is opened once, on first use.
 ///
 /// An open on a dead mount never returns, so it runs on its own thread, and callers wait for it
-/// without locks and for a limited time. All methods but [#check], [#await] and [#stopWaiting] need
-/// the lock of the [VolumeRegistry].
+/// without locks, and only while it makes progress. All methods but [#fingerprint], [#await],
+/// [#hasChanged] and [#stopWaiting] need the lock of the [VolumeRegistry].
 final class ExternalOriginCache implements Closeable {
   private static final System.Logger LOG = System.getLogger(ExternalOriginCache.class.getName());
 
   /// Frees the connections of a client that keeps reconnecting.
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(30);
 
-  private final Map<String, CompletableFuture<FileDevice>> opened = new HashMap<>();
+  /// One path can stand for several origins: a replaced file stays open for its older volumes.
+  private final List<Opening> opened = new ArrayList<>();
+
+  private final Map<String, Opening> lastUsed = new ConcurrentHashMap<>();
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
 
-  /// Fails if there is no such file or device, or it cannot be read.
-  void check(String path) throws IOException {
-    var opening = openInBackground(pathOf(path));
+  /// An origin that is open, or is being opened and verified.
+  static final class Opening {
+    private final String path;
+    private final @Nullable String requiredDigest;
+    private final CompletableFuture<ExternalOriginDevice> result = new CompletableFuture<>();
+    private final AtomicLong chunksRead = new AtomicLong();
+
+    private Opening(String path, @Nullable String requiredDigest) {
+      this.path = path;
+      this.requiredDigest = requiredDigest;
+    }
+
+    /// Returns the origin, or null if it is not open yet.
+    @Nullable ExternalOriginDevice device() {
+      return result.state() == Future.State.SUCCESS ? result.resultNow() : null;
+    }
+
+    private boolean serves(String otherPath, @Nullable String digest) {
+      var device = device();
+      return path.equals(otherPath)
+          && (Objects.equals(digest, requiredDigest)
+              || (device != null && device.fingerprint().digest().equals(digest)));
+    }
+
+    private boolean hasChanged() {
+      var device = device();
+      return device != null && device.hasChanged();
+    }
+
+    /// Ends the hashing of an origin that nobody waits for.
+    private void onChunkRead() {
+      if (result.isCancelled()) {
+        throw new CancellationException();
+      }
+      chunksRead.incrementAndGet();
+    }
+  }
+
+  /// Returns the fingerprint of a file or device, which it reads unless that is among `known`.
+  OriginFingerprint fingerprint(String path, List<OriginFingerprint> known) throws IOException {
+    var opening = openInBackground(path, null, known);
     try {
       await(path, opening);
+      return opening.result.resultNow().fingerprint();
     } finally {
       release(opening);
     }
@@ -50,38 +97,61 @@ final class ExternalOriginCache implements Closeable {
 
   /// Starts to open an origin, unless it is open or being opened.
   ///
+  /// @param fingerprint the required content, or null to accept any
   /// @param foreignOwner the other user who can write the catalog, if there is one: that user could
   ///   name any file there, and have it copied into the pool with the caller's rights
-  CompletableFuture<FileDevice> open(String path, Optional<String> foreignOwner)
+  Opening open(String path, @Nullable OriginFingerprint fingerprint, Optional<String> foreignOwner)
       throws IOException {
     if (foreignOwner.isPresent()) {
       throw new StorageException.Denied(
           "cannot open external origin %s: the pool belongs to user %s; run this as that user"
               .formatted(VolumeValidator.printable(path), foreignOwner.get()));
     }
-    var known = opened.get(path);
-    if (known != null && !known.isCompletedExceptionally()) {
-      return known;
+    var digest = fingerprint == null ? null : fingerprint.digest();
+    opened.removeIf(it -> it.result.isCompletedExceptionally());
+    // A changed file stays open for the devices that use it, and the path may have the original.
+    for (var known : opened) {
+      if (known.serves(path, digest) && !known.hasChanged()) {
+        lastUsed.put(path, known);
+        return known;
+      }
     }
-    var opening = openInBackground(pathOf(path));
-    opened.put(path, opening);
+    var opening =
+        openInBackground(path, digest, fingerprint == null ? List.of() : List.of(fingerprint));
+    opened.add(opening);
+    lastUsed.put(path, opening);
     return opening;
   }
 
-  private static CompletableFuture<FileDevice> openInBackground(Path path) {
-    var opening = new CompletableFuture<FileDevice>();
-    Thread.ofPlatform().daemon().name("lumeo-origin-open").start(() -> complete(opening, path));
+  /// Returns whether the last open of a path, or a read after it, has found other content.
+  boolean hasChanged(String path) {
+    var last = lastUsed.get(path);
+    return last != null
+        && (last.hasChanged()
+            || (last.result.state() == Future.State.FAILED
+                && last.result.exceptionNow() instanceof StorageException.Damaged));
+  }
+
+  private static Opening openInBackground(
+      String path, @Nullable String digest, List<OriginFingerprint> known) throws IOException {
+    var file = pathOf(path);
+    var opening = new Opening(path, digest);
+    Thread.ofPlatform()
+        .daemon()
+        .name("lumeo-origin-open")
+        .start(() -> complete(opening, file, known));
     return opening;
   }
 
-  private static void complete(CompletableFuture<FileDevice> opening, Path path) {
+  private static void complete(Opening opening, Path path, List<OriginFingerprint> known) {
     try {
-      var device = FileDevice.open(path, FileDevice.AccessMode.READ_ONLY);
-      if (!opening.complete(device)) {
+      var device =
+          ExternalOriginDevice.open(path, opening.requiredDigest, known, opening::onChunkRead);
+      if (!opening.result.complete(device)) {
         device.close();
       }
     } catch (IOException | RuntimeException | Error e) {
-      if (!opening.completeExceptionally(e)) {
+      if (!opening.result.completeExceptionally(e)) {
         LOG.log(System.Logger.Level.DEBUG, "abandoned open of an external origin failed", e);
       }
     }
@@ -90,13 +160,19 @@ final class ExternalOriginCache implements Closeable {
   /// Waits until an origin is open, or no volume needs it any more. Call without locks.
   ///
   /// @throws StorageException.Busy if it does not respond, or the pool is stopping
-  void await(String path, CompletableFuture<FileDevice> opening) throws IOException {
-    var _ =
-        CompletableFuture.anyOf(opening, stopped)
-            .completeOnTimeout(false, OPEN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-            .exceptionally(_ -> false) // thrown below
-            .join();
-    if (!opening.isDone()) {
+  void await(String path, Opening opening) throws IOException {
+    long chunksRead;
+    do {
+      chunksRead = opening.chunksRead.get();
+      var _ =
+          CompletableFuture.anyOf(opening.result, stopped)
+              .completeOnTimeout(false, OPEN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+              .exceptionally(_ -> false) // thrown below
+              .join();
+    } while (!opening.result.isDone()
+        && !stopped.isDone()
+        && opening.chunksRead.get() > chunksRead);
+    if (!opening.result.isDone()) {
       throw new StorageException.Busy(
           "cannot open external origin %s: %s"
               .formatted(
@@ -105,8 +181,8 @@ final class ExternalOriginCache implements Closeable {
                       ? "the pool is closing; retry when it is open again"
                       : "it does not respond; check its disk or mount, then retry"));
     }
-    if (opening.state() == Future.State.FAILED) {
-      var failure = opening.exceptionNow();
+    if (opening.result.state() == Future.State.FAILED) {
+      var failure = opening.result.exceptionNow();
       throw failure instanceof IOException io
           ? io
           : new IOException(
@@ -122,23 +198,26 @@ final class ExternalOriginCache implements Closeable {
   }
 
   /// Closes an origin, or leaves that to the thread that is still opening it.
-  private static void release(CompletableFuture<FileDevice> opening) throws IOException {
-    opening.cancel(false);
-    if (opening.state() == Future.State.SUCCESS) {
-      opening.resultNow().close();
+  private static void release(Opening opening) throws IOException {
+    opening.result.cancel(false);
+    if (opening.result.state() == Future.State.SUCCESS) {
+      opening.result.resultNow().close();
     }
   }
 
-  void close(String path) throws IOException {
-    var opening = opened.remove(path);
-    if (opening != null) {
-      release(opening);
+  void close(String path, @Nullable String digest) throws IOException {
+    lastUsed.remove(path);
+    for (var opening : List.copyOf(opened)) {
+      if (opening.serves(path, digest)) {
+        opened.remove(opening);
+        release(opening);
+      }
     }
   }
 
   @Override
   public void close() throws IOException {
-    for (var opening : opened.values()) {
+    for (var opening : opened) {
       release(opening);
     }
     opened.clear();

@@ -46,6 +46,11 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     return catalog.resolveSibling(catalog.getFileName() + ".errors");
   }
 
+  /// The file of the [checksums][io.lumeo.thin.checksum.ChecksumFile] of the data.
+  public Path checksums() {
+    return catalog.resolveSibling(catalog.getFileName() + ".checksums");
+  }
+
   /// The file of the [mapping log][io.lumeo.thin.MappingLogStore], which the first mount or guest
   /// creates.
   public Path mappingLog() {

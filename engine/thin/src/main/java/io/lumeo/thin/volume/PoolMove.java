@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.DataFileDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
+import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolProgressMonitor;
@@ -16,6 +17,7 @@ import io.lumeo.thin.disk.DiskMirror;
 import io.lumeo.thin.disk.MirrorTarget;
 import io.lumeo.thin.disk.MirrorTarget.Deadline;
 import io.lumeo.thin.disk.PoolDisk;
+import io.lumeo.thin.volume.UsedExtents.Extent;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -65,8 +67,6 @@ public final class PoolMove implements Closeable {
     default void afterStep() {}
   }
 
-  private record Extent(long offset, long lengthBytes) {}
-
   private record PendingCopy(
       Future<Long> unreadableBytes, long lengthBytes, MemorySegment buffer) {}
 
@@ -93,6 +93,7 @@ public final class PoolMove implements Closeable {
     return List.of(
         files.errorLog(),
         files.catalog(),
+        files.checksums(),
         files.data(),
         record.stagedMetadata(),
         record.target().resolve(PoolMoveRecord.FILE));
@@ -112,6 +113,12 @@ public final class PoolMove implements Closeable {
             volumes.dataFile,
             PoolFiles.in(record.target()).data(),
             volumes.options().reserveSpace());
+    var checksums = volumes.checksums;
+    var checksumMirror =
+        checksums == null
+            ? null
+            : mirror(checksums.store.disk(), PoolFiles.in(record.target()).checksums(), false);
+    volumes.pool.checksums().awaitAttempt();
     volumes.pool.awaitIo();
     volumes.pool.awaitDataDevice(); // what was preallocated until now is a hole in the copy
     volumes.pool.awaitIo(); // a block that was written before the mirror is now mapped
@@ -121,6 +128,9 @@ public final class PoolMove implements Closeable {
     unreadableMetadataBytes = unreadableBytes;
     copyAll(data, isIntact(before) && unreadableBytes == 0, progress);
     retryUnreadable(data, progress);
+    if (checksumMirror != null) {
+      copyAll(checksumMirror, false, progress); // an unreadable sector arrives as an empty one
+    }
     // The last commit may still map blocks that were skipped as free.
     if (isIntact(before)) {
       volumes.flush();
@@ -247,9 +257,28 @@ public final class PoolMove implements Closeable {
 
   /// Shares the disk with the volumes.
   private long copy(DiskMirror mirror, Extent extent, MemorySegment buffer) throws IOException {
-    try (var _ = volumes.pool.admitJob(this, extent.lengthBytes)) {
-      return mirror.copy(extent.offset, extent.lengthBytes, buffer);
+    long unreadable = copyOnce(mirror, extent, buffer);
+    return unreadable == 0 && isMisread(mirror, extent, buffer)
+        ? copyOnce(mirror, extent, buffer)
+        : unreadable;
+  }
+
+  private long copyOnce(DiskMirror mirror, Extent extent, MemorySegment buffer) throws IOException {
+    try (var _ = volumes.pool.admitJob(this, extent.lengthBytes())) {
+      return mirror.copy(extent.offset(), extent.lengthBytes(), buffer);
     }
+  }
+
+  /// Whether copied data does not match its checksums. Lasting damage is recorded, and moves with
+  /// the pool.
+  private boolean isMisread(DiskMirror mirror, Extent extent, MemorySegment buffer)
+      throws IOException {
+    var copied = buffer.asSlice(0, extent.lengthBytes());
+    var checksums = volumes.checksums;
+    return checksums != null
+        && mirror.isOf(volumes.dataFile)
+        && PageChecksums.isAligned(extent.offset(), copied)
+        && !checksums.verifyCopy(extent.offset(), copied);
   }
 
   private static boolean isIntact(PoolStatus status) {
@@ -267,14 +296,19 @@ public final class PoolMove implements Closeable {
         var copiers = Executors.newFixedThreadPool(COPIERS)) {
       for (long at = 0; at < sizeBytes; at += DiskMirror.REGION_BYTES) {
         long end = Math.min(sizeBytes, at + DiskMirror.REGION_BYTES);
-        for (var extent : usesSpaceMap ? usedBlocks(at, end) : writtenExtents(mirror, at, end)) {
+        for (var extent :
+            usesSpaceMap
+                ? UsedExtents.in(volumes.pool, at, end, end - at)
+                : writtenExtents(mirror, at, end)) {
           var buffer =
               pending.size() < COPIERS
                   ? arena.allocate(2L * DiskMirror.REGION_BYTES, 4096)
                   : await(pending.remove(), progress);
           pending.add(
               new PendingCopy(
-                  copiers.submit(() -> copy(mirror, extent, buffer)), extent.lengthBytes, buffer));
+                  copiers.submit(() -> copy(mirror, extent, buffer)),
+                  extent.lengthBytes(),
+                  buffer));
         }
       }
       while (!pending.isEmpty()) {
@@ -320,25 +354,6 @@ public final class PoolMove implements Closeable {
         Math.max(copiedBytes, status.dataUsedBytes() + status.metadataUsedBytes()),
         "copying the pool's bytes");
     return copy.buffer;
-  }
-
-  private List<Extent> usedBlocks(long begin, long end) throws IOException {
-    long blockBytes = volumes.pool.dataBlockBytes();
-    var extents = new ArrayList<Extent>();
-    if (volumes.pool.usedDataBlocks(begin / blockBytes, Math.ceilDiv(end, blockBytes)) == 0) {
-      return extents;
-    }
-    for (long block = begin / blockBytes; block * blockBytes < end; block++) {
-      if (volumes.pool.usedDataBlocks(block, block + 1) > 0) {
-        long from = Math.max(begin, block * blockBytes);
-        if (!extents.isEmpty()
-            && extents.getLast().offset + extents.getLast().lengthBytes == from) {
-          from = extents.removeLast().offset;
-        }
-        extents.add(new Extent(from, Math.min(end, (block + 1) * blockBytes) - from));
-      }
-    }
-    return extents;
   }
 
   private static List<Extent> writtenExtents(BlockDevice device, long begin, long end)

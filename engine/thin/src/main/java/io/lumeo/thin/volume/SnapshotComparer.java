@@ -25,7 +25,8 @@ final class SnapshotComparer {
       return;
     }
     var older = requireSnapshot(since);
-    if (!Objects.equals(newer.externalOrigin(), older.externalOrigin())) {
+    if (!Objects.equals(newer.externalOrigin(), older.externalOrigin())
+        || !Objects.equals(digestOf(newer), digestOf(older))) {
       throw new StorageException.InvalidArgument(
           ("cannot compare '%s' and '%s': they have different external origins; request the"
                   + " full content of '%s' instead")
@@ -35,6 +36,10 @@ final class SnapshotComparer {
         var other = registry.open(older.id())) {
       device.changes(other, begin, visitor);
     }
+  }
+
+  private @Nullable String digestOf(ThinVolume snapshot) throws IOException {
+    return registry.withExternalOrigin(snapshot.id(), (volume, _) -> volume).originDigest();
   }
 
   void inherited(String snapshot, ExtentVisitor visitor) throws IOException {

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// @param createdAt the creation time, or null for a device created outside Lumeo
 /// @param quotaBytes the limit on its mapped bytes, or null for no limit
 /// @param externalOrigin the path of a read-only device or file that backs unmapped blocks, or null
+/// @param originFingerprint the content of the external origin; null without one, and until a
+///   volume of release 0.4.0 or older is first opened
 /// @param restoredUuid the UUID of the volume that it was recovered from; null if its UUID is
 ///   derived
 /// @param lostRanges the damage that metadata repairs have left
@@ -31,6 +33,7 @@ public record ThinVolume(
     SortedSet<String> tags,
     @Nullable Long quotaBytes,
     @Nullable String externalOrigin,
+    @Nullable OriginFingerprint originFingerprint,
     @Nullable String restoredUuid,
     List<LostRange> lostRanges)
     implements ThinVolumeRecordBuilder.With {
@@ -65,6 +68,7 @@ public record ThinVolume(
         quotaBytes,
         externalOrigin,
         null,
+        null,
         List.of());
   }
 
@@ -80,6 +84,11 @@ public record ThinVolume(
 
   public boolean isSnapshot() {
     return kind == Kind.SNAPSHOT;
+  }
+
+  /// Returns the digest of the external origin, if it is recorded.
+  @Nullable String originDigest() {
+    return originFingerprint == null ? null : originFingerprint.digest();
   }
 
   /// Returns a copy of kind [Kind#SNAPSHOT].

@@ -17,6 +17,8 @@ import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.checksum.PoolChecksums;
+import io.lumeo.thin.checksum.VerifiedDisk;
 import io.lumeo.thin.disk.DiskErrorLog;
 import io.lumeo.thin.disk.PoolDisk;
 import io.lumeo.thin.metadata.PoolMetadata;
@@ -49,6 +51,7 @@ public final class ThinVolumeManager implements Closeable {
   final ThinPool pool;
   final VolumeCatalog catalog;
   final VolumeRegistry registry;
+  final @Nullable ChecksumManager checksums;
   final MappingLogManager log = new MappingLogManager(this);
   volatile PoolFiles files;
 
@@ -79,6 +82,8 @@ public final class ThinVolumeManager implements Closeable {
       PoolFiles files,
       PoolDisk metadataFile,
       PoolDisk dataFile,
+      BlockDevice data,
+      @Nullable ChecksumStore store,
       DiskErrorLog errors,
       ThinPool pool,
       VolumeCatalog catalog,
@@ -95,7 +100,11 @@ public final class ThinVolumeManager implements Closeable {
     rollback = new VolumeRollback(pool, catalog, clock, registry, deleter);
     resizer = new VolumeResizer(pool, registry);
     comparer = new SnapshotComparer(registry);
-    damage = new VolumeDamageManager(pool, registry, errors);
+    damage = new VolumeDamageManager(pool, registry, errors, data);
+    checksums =
+        store != null && data instanceof VerifiedDisk verified
+            ? new ChecksumManager(pool, registry, damage, store, verified, clock)
+            : null;
     holders = new VolumeHolderTable(pool, registry, catalog);
     pool.beforeFirstCommit(catalog::removeShutdownRecord);
   }
@@ -141,11 +150,12 @@ public final class ThinVolumeManager implements Closeable {
     return open(files, options, PoolClock.system());
   }
 
-  /// Like [#open], but returns quickly by leaving the space of deleted volumes to [#reclaim].
+  /// Like [#open], but returns quickly by leaving the space of deleted volumes to [#reclaim], and
+  /// by recovering the checksums in the background.
   ///
   /// @throws IOException if the pool is in use, missing or damaged
   public static ThinVolumeManager openWithoutReclaim(PoolFiles files) throws IOException {
-    return open(files, null, PoolClock.system(), (_, _) -> false);
+    return open(files, null, PoolClock.system(), true);
   }
 
   /// Like [#open], but read-only regardless of the stored options.
@@ -168,14 +178,11 @@ public final class ThinVolumeManager implements Closeable {
 
   static ThinVolumeManager open(PoolFiles files, @Nullable PoolOptions options, PoolClock clock)
       throws IOException {
-    return open(files, options, clock, PoolProgressMonitor.NONE);
+    return open(files, options, clock, false);
   }
 
   private static ThinVolumeManager open(
-      PoolFiles files,
-      @Nullable PoolOptions options,
-      PoolClock clock,
-      PoolProgressMonitor reclaimProgress)
+      PoolFiles files, @Nullable PoolOptions options, PoolClock clock, boolean isQuick)
       throws IOException {
     boolean readOnly = options != null && options.readOnly();
     var access = readOnly ? FileDevice.AccessMode.READ_ONLY : FileDevice.AccessMode.READ_WRITE;
@@ -186,7 +193,8 @@ public final class ThinVolumeManager implements Closeable {
       metadata.lockExclusively();
       data.lockExclusively();
       var dataDevice = DataFileDevice.of(data, clock::nanoTime);
-      return open(files, metadata, dataDevice, options, clock, reclaimProgress);
+      var checksums = ChecksumStore.in(files, PoolChecksums.REGION_BYTES);
+      return open(files, metadata, dataDevice, checksums, options, clock, isQuick);
     } catch (IOException | RuntimeException e) {
       for (var closeable : opened.reversed()) {
         closeable.close();
@@ -206,16 +214,18 @@ public final class ThinVolumeManager implements Closeable {
       @Nullable PoolOptions options,
       PoolClock clock)
       throws IOException {
-    return open(files, metadata, data, options, clock, PoolProgressMonitor.NONE);
+    var checksums = ChecksumStore.in(files, PoolChecksums.REGION_BYTES);
+    return open(files, metadata, data, checksums, options, clock, false);
   }
 
-  private static ThinVolumeManager open(
+  static ThinVolumeManager open(
       PoolFiles files,
       BlockDevice metadataDevice,
       BlockDevice dataDevice,
+      ChecksumStore.Opener checksums,
       @Nullable PoolOptions options,
       PoolClock clock,
-      PoolProgressMonitor reclaimProgress)
+      boolean isQuick)
       throws IOException {
     var opened = new ArrayList<Closeable>();
     try {
@@ -233,17 +243,31 @@ public final class ThinVolumeManager implements Closeable {
         // A killed process may have written its last superblock, but not flushed it.
         metadata.flush();
       }
-      var pool = register(opened, ThinPool.open(metadata, data, effective, clock));
+      if (!effective.readOnly()) {
+        catalog.excludeOlderReleases();
+      }
+      var store = checksums.open(superblock, errors, effective.readOnly()).orElse(null);
+      BlockDevice verified = data;
+      if (store != null) {
+        opened.add(store);
+        verified = new VerifiedDisk(data, errors, new PoolChecksums(store.file(), data::sizeBytes));
+      }
+      var pool = register(opened, ThinPool.open(metadata, verified, effective, clock));
       if (!pool.options().readOnly()) {
         tryAllocate(metadata);
         if (effective.reserveSpace()) {
           tryReserve(pool, data);
         }
       }
-      var volumes = new ThinVolumeManager(files, metadata, data, errors, pool, catalog, clock);
+      var volumes =
+          new ThinVolumeManager(
+              files, metadata, data, verified, store, errors, pool, catalog, clock);
       volumes.registry.reconcile();
+      if (volumes.checksums != null) {
+        volumes.checksums.start(isQuick);
+      }
       if (pool.mode() == PoolMode.WRITE) {
-        volumes.reclaim(reclaimProgress);
+        volumes.reclaim((_, _) -> !isQuick);
       }
       return volumes;
     } catch (IOException | RuntimeException e) {
@@ -264,14 +288,22 @@ public final class ThinVolumeManager implements Closeable {
   @Override
   public void close() throws IOException {
     failWaitingWrites(); // a change may be waiting under the lock
+    if (checksums != null) {
+      checksums.stop();
+    }
     try (var _ = registry.lock();
         metadataFile;
         dataFile;
+        var _ = checksums == null ? null : checksums.store;
         log;
         var _ = damage.errors();
         catalog;
         registry) {
-      pool.close();
+      if (checksums == null) {
+        pool.close();
+      } else {
+        checksums.closePool();
+      }
       writeShutdownRecord();
     }
   }
@@ -304,6 +336,21 @@ public final class ThinVolumeManager implements Closeable {
   /// Returns the pool's disk errors and damage.
   public VolumeDamageManager damage() {
     return damage;
+  }
+
+  /// Returns the checksums; empty if their file could neither be used nor created.
+  public Optional<ChecksumManager> checksums() {
+    return Optional.ofNullable(checksums);
+  }
+
+  /// See [ThinPool#devicesWithHungOrigin].
+  public Set<ThinDeviceId> volumesWithHungOrigin() {
+    return pool.devicesWithHungOrigin();
+  }
+
+  /// Returns whether the last use of an external origin has found other content.
+  public boolean hasOriginChanged(String path) {
+    return registry.externalOrigins().hasChanged(path);
   }
 
   /// Returns the holders of the volumes.
@@ -633,6 +680,7 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if an origin does not exist
   /// @throws StorageException.AlreadyExists if a name is taken or repeated
   public List<ThinVolume> createSnapshots(List<SnapshotRequest> requests) throws IOException {
+    awaitRecovery();
     return creator.createFromOrigins(requests, ThinVolume.Kind.SNAPSHOT, null, null);
   }
 
@@ -657,6 +705,7 @@ public final class ThinVolumeManager implements Closeable {
       @Nullable Long quotaBytes,
       @Nullable String uuid)
       throws IOException {
+    awaitRecovery();
     return creator.createClone(name, origin, tags, quotaBytes, uuid);
   }
 
@@ -665,6 +714,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.Busy if the volume is open
   public ThinVolume freeze(ThinDeviceId id) throws IOException {
+    awaitRecovery();
     try (var _ = registry.lock()) {
       registry.requireWritable();
       var volume = registry.requireVolume(id);
@@ -673,8 +723,15 @@ public final class ThinVolumeManager implements Closeable {
       }
       deleter.requireDeletable(volume);
       pool.commit();
+      pool.checksums().settle();
       return registry.update(volume, ThinVolume::asSnapshot);
     }
+  }
+
+  /// Blocks cannot become shared before the checksums are recovered. The wait is outside the
+  /// registry's lock, which every new connection needs.
+  private void awaitRecovery() {
+    pool.checksums().awaitAttempt();
   }
 
   /// Deletes a volume, snapshot or clone. Its snapshots are not affected.
@@ -717,6 +774,7 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if either does not exist
   /// @throws StorageException.InvalidArgument if the target is a snapshot or is the source
   public ThinVolume rollback(ThinDeviceId volumeId, ThinDeviceId snapshotId) throws IOException {
+    awaitRecovery();
     return rollback.rollback(volumeId, snapshotId);
   }
 

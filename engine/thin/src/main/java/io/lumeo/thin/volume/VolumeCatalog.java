@@ -84,7 +84,11 @@ public final class VolumeCatalog implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(VolumeCatalog.class.getName());
   private static final String TEMPORARY_SUFFIX = ".new";
-  private static final String HEADER = "lumeo-catalog 2";
+  private static final String HEADER = "lumeo-catalog 3";
+
+  /// The same format, in a pool that a release without checksums may write to.
+  private static final String HEADER_WITHOUT_CHECKSUMS = "lumeo-catalog 2";
+
   private static final String SHUTDOWN_RECORD = "closed";
   private static final String HOLDERS = "holders";
 
@@ -125,7 +129,11 @@ public final class VolumeCatalog implements Closeable {
     }
 
     Entry withOrigin(String name) {
-      return new Entry(volume.withOrigin(name), transactionId, creationTime, originId);
+      return withVolume(volume.withOrigin(name));
+    }
+
+    Entry withVolume(ThinVolume changed) {
+      return new Entry(changed, transactionId, creationTime, originId);
     }
   }
 
@@ -155,6 +163,8 @@ public final class VolumeCatalog implements Closeable {
   /// The shutdown record that may follow [#end] in the file. Guarded by `this`, as is the next
   /// field.
   private @Nullable PoolShutdownRecord shutdownRecord;
+
+  private boolean hasOldHeader;
 
   /// Whether the catalog or metadata has changed since the open or the last shutdown record.
   private boolean shutdownRecordDue;
@@ -202,6 +212,22 @@ public final class VolumeCatalog implements Closeable {
     catalog.load(catalog.readFile());
     catalog.convertHolderTags();
     return catalog;
+  }
+
+  /// Hides the names from other users. Release 0.4.0 and older made the file readable by all.
+  void makePrivate() {
+    try (var dir = TrustedDirectory.openParentOf(file)) {
+      if (dir.exists(fileName())) {
+        dir.chownToOwner(fileName());
+        dir.makePrivate(fileName());
+      }
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot hide {0} from other users: {1}; change its mode to 600",
+          file,
+          e.getMessage());
+    }
   }
 
   /// The owner of its directory, if that is neither the caller nor root.
@@ -288,7 +314,9 @@ public final class VolumeCatalog implements Closeable {
   /// Rejects a file that does not start with the header or a torn prefix of it.
   private void requireCatalog(boolean hasHeader, byte[] content) throws StorageException {
     var text = new String(content, StandardCharsets.UTF_8);
-    if (!hasHeader && !line(HEADER).startsWith(text)) {
+    if (!hasHeader
+        && !line(HEADER).startsWith(text)
+        && !line(HEADER_WITHOUT_CHECKSUMS).startsWith(text)) {
       throw new StorageException.Damaged(
           ("%s is not a Lumeo catalog of volume names; if you move it away, volumes will"
                   + " appear as thin-<id>")
@@ -357,7 +385,8 @@ public final class VolumeCatalog implements Closeable {
         uuid = UUID.fromString(required(fields, "uuid"));
       }
       case "lumeo-catalog" -> {
-        if (!record.equals(HEADER)) {
+        hasOldHeader = record.equals(HEADER_WITHOUT_CHECKSUMS);
+        if (!record.equals(HEADER) && !hasOldHeader) {
           throw new StorageException.Unsupported(
               "%s was written by a newer Lumeo (%s); open the pool with that version"
                   .formatted(file, record));
@@ -643,6 +672,21 @@ public final class VolumeCatalog implements Closeable {
     }
   }
 
+  /// Makes releases without checksums refuse the pool. A repair would take their writes for damage,
+  /// and undo them. It overwrites one sector, so it is atomic and needs no disk space.
+  synchronized void excludeOlderReleases() throws IOException {
+    if (hasOldHeader) {
+      runUninterruptibly(() -> {
+        try (var dir = TrustedDirectory.openParentOf(file);
+            var to = dir.openFile(fileName(), StandardOpenOption.WRITE)) {
+          writeFully(to, line(HEADER).getBytes(StandardCharsets.UTF_8), 0);
+          to.force(false);
+        }
+      });
+      hasOldHeader = false;
+    }
+  }
+
   /// Durably replaces the bytes after the journal.
   private void replaceTail(byte[] bytes) throws IOException {
     runUninterruptibly(() -> {
@@ -837,8 +881,9 @@ public final class VolumeCatalog implements Closeable {
     var name = String.valueOf(path.getFileName());
     var temporary = name + TEMPORARY_SUFFIX;
     try (var dir = TrustedDirectory.openParentOf(path)) {
-      var fresh = dir.create(temporary, TrustedDirectory.READABLE);
+      var fresh = dir.create(temporary, TrustedDirectory.PRIVATE);
       try {
+        dir.chownToOwner(temporary);
         disableCopyOnWrite(dir, temporary);
         writeFully(fresh, bytes, 0);
         fresh.force(true);
@@ -953,6 +998,11 @@ public final class VolumeCatalog implements Closeable {
     putIfPresent(fields, "created", volume.createdAt());
     putIfPresent(fields, "quota", volume.quotaBytes());
     putIfPresent(fields, "external", volume.externalOrigin());
+    var fingerprint = volume.originFingerprint();
+    if (fingerprint != null) {
+      fields.put("external-digest", fingerprint.digest());
+      putIfPresent(fields, "external-stamp", fingerprint.stamp());
+    }
     putIfPresent(fields, "uuid", volume.restoredUuid());
     if (!volume.lostRanges().isEmpty()) {
       fields.put(
@@ -970,6 +1020,7 @@ public final class VolumeCatalog implements Closeable {
   private Entry entry(Map<String, String> fields) {
     var created = fields.get("created");
     var quota = fields.get("quota");
+    var digest = fields.get("external-digest");
     var volume =
         new ThinVolume(
             required(fields, "name"),
@@ -981,6 +1032,7 @@ public final class VolumeCatalog implements Closeable {
             tags(fields.get("tags")),
             quota == null ? null : Long.valueOf(quota),
             fields.get("external"),
+            digest == null ? null : new OriginFingerprint(digest, fields.get("external-stamp")),
             fields.get("uuid"),
             lostRanges(fields.get("lost")));
     var originId = fields.get("origin-id");

@@ -56,6 +56,7 @@ final class VolumeCreator {
                   Collections.emptySortedSet(),
                   null,
                   from.externalOrigin(),
+                  from.originFingerprint(),
                   null,
                   from.lostRanges());
           catalog.put(List.of(registry.entry(created, origin)));
@@ -86,9 +87,7 @@ final class VolumeCreator {
     VolumeValidator.checkSize(sizeBytes);
     VolumeValidator.checkQuota(quotaBytes);
     var sorted = VolumeValidator.validateTags(tags);
-    if (externalOrigin != null) {
-      registry.externalOrigins().check(externalOrigin);
-    }
+    var fingerprint = externalOrigin == null ? null : registry.fingerprint(externalOrigin);
     try (var _ = registry.lock()) {
       registry.requireOpen();
       registry.requireWritable();
@@ -103,7 +102,10 @@ final class VolumeCreator {
               clock.now(),
               sorted,
               quotaBytes,
-              externalOrigin == null ? null : Path.of(externalOrigin).toAbsolutePath().toString());
+              externalOrigin == null ? null : Path.of(externalOrigin).toAbsolutePath().toString(),
+              fingerprint,
+              null,
+              List.of());
       add(List.of(volume), pool.status().snapshotTime(), () -> pool.createThin(volume.id()));
       return volume;
     }
@@ -202,6 +204,7 @@ final class VolumeCreator {
                 VolumeValidator.validateTags(request.tags()),
                 quotaBytes,
                 origin.externalOrigin(),
+                origin.originFingerprint(),
                 uuid,
                 origin.lostRanges());
         created.add(volume);

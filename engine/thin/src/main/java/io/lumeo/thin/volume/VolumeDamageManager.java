@@ -1,8 +1,10 @@
 package io.lumeo.thin.volume;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.checksum.VerifiedDisk;
 import io.lumeo.thin.disk.BadRange;
 import io.lumeo.thin.disk.DiskErrorLog;
 import java.io.IOException;
@@ -10,7 +12,6 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -24,7 +25,9 @@ public final class VolumeDamageManager {
   private final ThinPool pool;
   private final VolumeRegistry registry;
   private final DiskErrorLog errors;
+  private final BlockDevice data;
   private final long blockBytes;
+  private volatile Runnable listener = () -> {};
 
   /// A part of a volume that the disk cannot read.
   ///
@@ -35,16 +38,37 @@ public final class VolumeDamageManager {
     }
   }
 
-  VolumeDamageManager(ThinPool pool, VolumeRegistry registry, DiskErrorLog errors) {
+  VolumeDamageManager(
+      ThinPool pool, VolumeRegistry registry, DiskErrorLog errors, BlockDevice data) {
+    this.data = data;
     this.pool = pool;
     this.registry = registry;
     this.errors = errors;
     blockBytes = pool.dataBlockBytes();
-    pool.setFailedBlockListener(errors::locate);
+    pool.setFailedBlockListener(this::locate);
+  }
+
+  /// Sets what runs when damage is found in another block of a volume. It must not block.
+  public void setListener(Runnable listener) {
+    this.listener = listener;
   }
 
   public DiskErrorLog errors() {
     return errors;
+  }
+
+  /// Whether any volume maps a bad range, as far as the metadata is readable.
+  public boolean hasUnreadableData() {
+    try {
+      for (long block : errors.virtualBlocks().keySet()) {
+        if (pool.usedDataBlocks(block, block + 1) > 0) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException _) {
+      return false; // the pool's mode and error counts show that
+    }
   }
 
   /// The bad ranges that a volume maps, as far as its metadata is readable.
@@ -106,8 +130,22 @@ public final class VolumeDamageManager {
     registry.forgetLost(id, begin, end);
     for (var range : unreadable(registry.get(id))) {
       if (includesUnreadable && range.offset() < end && begin < range.end()) {
-        errors.markGood(range.onDisk().begin(), range.onDisk().end());
+        accept(range.onDisk());
       }
+    }
+  }
+
+  private void locate(long dataBlock, long virtualBlock) {
+    if (errors.locate(dataBlock, virtualBlock)) {
+      listener.run();
+    }
+  }
+
+  private void accept(BadRange range) throws IOException {
+    if (data instanceof VerifiedDisk verified && range.state().failsReads()) {
+      verified.repairs().accept(range.begin(), range.end());
+    } else {
+      errors.markGood(range.begin(), range.end());
     }
   }
 
@@ -121,24 +159,15 @@ public final class VolumeDamageManager {
             .collect(Collectors.toCollection(HashSet::new));
     wanted.removeAll(errors.virtualBlocks().keySet());
     for (var volume : wanted.isEmpty() ? List.<ThinVolume>of() : registry.list()) {
-      try (var device = registry.open(volume.id())) {
-        var step = new TreeMap<Long, Long>();
-        for (long at = 0;
-            at < volume.sizeBytes() && !wanted.isEmpty();
-            at = step.isEmpty() ? Long.MAX_VALUE : step.lastKey() + blockBytes) {
-          step.clear();
-          device.mappings(
-              at,
-              volume.sizeBytes(),
-              (offset, dataOffset) -> {
-                step.put(offset, dataOffset / blockBytes);
-                return step.size() < MAPPINGS_PER_STEP;
-              });
-          step.forEach((offset, block) -> {
+      try {
+        for (long at = 0; at >= 0 && !wanted.isEmpty(); ) {
+          var step = pool.mappings(volume.id(), at, MAPPINGS_PER_STEP);
+          step.forEach((virtualBlock, block) -> {
             if (wanted.remove(block)) {
-              errors.locate(block, offset / blockBytes);
+              locate(block, virtualBlock);
             }
           });
+          at = step.isEmpty() ? -1 : step.lastKey() + 1;
         }
       } catch (IOException e) {
         LOG.log(
@@ -148,5 +177,6 @@ public final class VolumeDamageManager {
             e.getMessage());
       }
     }
+    errors.saveIfChanged();
   }
 }

@@ -1,7 +1,6 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.problem.RemedyAction;
@@ -18,13 +17,13 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps the names and catalog entries of a pool's volumes consistent with its thin devices.
@@ -148,6 +147,7 @@ public final class VolumeRegistry implements Closeable {
       }
     }
     if (pool.status().mode() == PoolMode.WRITE) {
+      catalog.makePrivate();
       catalog.put(resolved);
       catalog.drop(stale);
       catalog.put(grown);
@@ -184,7 +184,7 @@ public final class VolumeRegistry implements Closeable {
       var details = present.get(id);
       var before = catalog.entry(id);
       if (before != null && details != null && matchesDevice(before, details)) {
-        boolean done = details.snapshotTime() == rollback.snapshotTime();
+        boolean done = details.snapshotTime() >= rollback.snapshotTime();
         var entry = done ? rollback.entry() : before;
         catalog.putInMemory(entry);
         resolved.add(entry);
@@ -343,16 +343,22 @@ public final class VolumeRegistry implements Closeable {
     pendingDeletions.remove(id); // must not delete the id's next owner
     catalog.drop(List.of(id)); // even without an entry, to advance the change count
     if (entry != null) {
-      closeIfUnused(entry.volume().externalOrigin());
+      closeOriginIfUnused(entry.volume());
     }
   }
 
-  private void closeIfUnused(@Nullable String externalOrigin) throws IOException {
-    if (externalOrigin != null
-        && catalog.entries().stream()
-            .noneMatch(entry -> externalOrigin.equals(entry.volume().externalOrigin()))) {
-      externalOrigins.close(externalOrigin);
+  private void closeOriginIfUnused(ThinVolume deleted) throws IOException {
+    var path = deleted.externalOrigin();
+    if (path != null && entriesWithOrigin(path, deleted.originDigest()).isEmpty()) {
+      externalOrigins.close(path, deleted.originDigest());
     }
+  }
+
+  private List<VolumeCatalog.Entry> entriesWithOrigin(String path, @Nullable String digest) {
+    return catalog.entries().stream()
+        .filter(entry -> path.equals(entry.volume().externalOrigin()))
+        .filter(entry -> Objects.equals(digest, entry.volume().originDigest()))
+        .toList();
   }
 
   ThinVolume update(ThinVolume before, UnaryOperator<ThinVolume> change) throws IOException {
@@ -469,7 +475,7 @@ public final class VolumeRegistry implements Closeable {
     ThinVolume first = null;
     while (true) {
       String path;
-      CompletableFuture<FileDevice> opening;
+      ExternalOriginCache.Opening opening;
       try (var _ = lock()) {
         var volume = requireVolume(id);
         if (first == null) {
@@ -482,13 +488,50 @@ public final class VolumeRegistry implements Closeable {
           return operation.run(volume, null);
         }
         requireOpen();
-        opening = externalOrigins.open(path, catalog.foreignOwner());
-        if (opening.state() == Future.State.SUCCESS) {
-          return operation.run(volume, opening.resultNow());
+        opening = externalOrigins.open(path, volume.originFingerprint(), catalog.foreignOwner());
+        var origin = opening.device();
+        if (origin != null) {
+          if (!origin.fingerprint().equals(volume.originFingerprint())) {
+            recordFingerprint(path, volume.originDigest(), origin.fingerprint());
+          }
+          return operation.run(volume(id), origin);
         }
       }
       externalOrigins.await(path, opening);
     }
+  }
+
+  /// Records the first fingerprint of an origin, or the stamp of an identical copy.
+  private void recordFingerprint(String path, @Nullable String digest, OriginFingerprint found)
+      throws IOException {
+    if (pool.status().mode() == PoolMode.WRITE) {
+      resolveRollbacks(); // storing an entry would cancel its pending rollback
+    }
+    var changed =
+        entriesWithOrigin(path, digest).stream()
+            .map(entry -> entry.withVolume(entry.volume().withOriginFingerprint(found)))
+            .toList();
+    changed.forEach(catalog::putInMemory);
+    try {
+      if (pool.status().mode() == PoolMode.WRITE) {
+        catalog.put(changed);
+      }
+    } catch (StorageException.OutOfSpace e) {
+      // The volume is usable, and the next open of the pool records the fingerprint.
+      LOG.log(System.Logger.Level.WARNING, e.getMessage());
+    }
+  }
+
+  /// Determines the present content of a file or device. The caller must not hold the lock.
+  OriginFingerprint fingerprint(String path) throws IOException {
+    List<OriginFingerprint> known;
+    try (var _ = lockForQuery()) {
+      known =
+          catalog.entries().stream()
+              .flatMap(entry -> Stream.ofNullable(entry.volume().originFingerprint()))
+              .toList();
+    }
+    return externalOrigins.fingerprint(path, known);
   }
 
   ExternalOriginCache externalOrigins() {

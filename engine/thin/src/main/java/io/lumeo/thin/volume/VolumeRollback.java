@@ -62,6 +62,7 @@ final class VolumeRollback {
         target
             .withSize(source.sizeBytes())
             .withExternalOrigin(source.externalOrigin())
+            .withOriginFingerprint(source.originFingerprint())
             .withLostRanges(source.lostRanges());
     rollBackContent(target, after, source.id(), externalOrigin);
     catalog.putInMemory(registry.entry(after)); // applies even if the catalog cannot be written
@@ -77,7 +78,7 @@ final class VolumeRollback {
       @Nullable BlockDevice externalOrigin)
       throws IOException {
     if (registry.isIntact()) { // otherwise the pool rejects the rollback
-      int tick = Math.toIntExact(pool.status().snapshotTime() + 1);
+      int tick = pool.nextRollbackTime();
       catalog.put(
           registry.entry(target), new VolumeCatalog.PendingRollback(registry.entry(after), tick));
     }
@@ -101,7 +102,8 @@ final class VolumeRollback {
   }
 
   /// Creates the entry of a device that receives the volume's old content, only to be deleted.
-  private VolumeCatalog.Entry displacedEntry(ThinVolume target, ThinDeviceId id) {
+  private VolumeCatalog.Entry displacedEntry(ThinVolume target, ThinDeviceId id)
+      throws IOException {
     var status = pool.status();
     var volume =
         new ThinVolume(
@@ -114,8 +116,7 @@ final class VolumeRollback {
             Collections.emptySortedSet(),
             null,
             null);
-    return new VolumeCatalog.Entry(
-        volume, status.transactionId(), Math.toIntExact(status.snapshotTime() + 1), null);
+    return new VolumeCatalog.Entry(volume, status.transactionId(), pool.nextRollbackTime(), null);
   }
 
   /// Clears the pending rollback after a failure. If the commit failed, it may have taken effect

@@ -175,7 +175,7 @@ class PoolMoveTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9})
   void aCrashAtAnyStepLeavesExactlyOnePool(int step) throws IOException {
     var steps = new AtomicInteger();
     var hooks =
@@ -190,7 +190,7 @@ class PoolMoveTest {
 
     assertThatThrownBy(() -> move(hooks, PoolProgressMonitor.NONE)).isInstanceOf(Crash.class);
 
-    expectOnlyPoolIn(step < 7 ? source : target);
+    expectOnlyPoolIn(step < 8 ? source : target);
   }
 
   @Test
@@ -387,7 +387,7 @@ class PoolMoveTest {
     move(new PoolMove.Hooks() {}, (done, _) -> copied.add(done));
 
     assertThat(copied).isSorted();
-    assertThat(copied.getLast()).isBetween((long) VOLUME_BYTES, VOLUME_BYTES + (4L << 20));
+    assertThat(copied.getLast()).isBetween((long) VOLUME_BYTES, VOLUME_BYTES + (5L << 20));
     assertThat(unreadable("v")).containsExactly(90L * BLOCK);
   }
 

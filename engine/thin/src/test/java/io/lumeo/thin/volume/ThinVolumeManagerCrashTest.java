@@ -4,21 +4,14 @@ import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
 import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.CrashingDirectory;
-import io.lumeo.thin.CrashingFileSystem;
-import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -87,9 +80,7 @@ class ThinVolumeManagerCrashTest {
 
   private static final class History {
     private final Random random;
-    private final CrashingDisk metadata = new CrashingDisk(1 << 20);
-    private final CrashingDisk data = new CrashingDisk((long) DATA_BLOCKS * BLOCK);
-    private final CrashingDirectory directory = new CrashingDirectory();
+    private final SimulatedPool disks;
     private final List<String> log = new ArrayList<>();
 
     /// The current volumes, and their permitted states after a crash.
@@ -100,24 +91,20 @@ class ThinVolumeManagerCrashTest {
     private int nextValue = 1;
     private int crashes;
 
-    History(Random random) {
+    History(Random random) throws IOException {
+      this.disks = SimulatedPool.format(BLOCK, DATA_BLOCKS);
       this.random = random;
     }
 
     void run() throws IOException {
-      ThinPool.format(metadata, data, BLOCK);
-      var files = files(directory);
-      try (var catalog = VolumeCatalog.open(files.catalog())) {
-        catalog.initialize(PoolOptions.DEFAULT, 64 << 10, Instant.EPOCH);
-      }
-      try (var volumes = open(directory, metadata, data)) {
+      try (var volumes = disks.open(null, new SimulatedPoolClock(), false)) {
         settle(now);
         create(volumes);
         var first = now.keySet().iterator().next();
         for (int i = 0; i < HISTORY; i++) {
           volumes.setTags(first, Set.of());
         }
-        inject((operation, _, _) -> {
+        disks.inject((operation, _, _) -> {
           for (int i = 0; operation != DiskFault.Operation.READ && i < CRASHES_AT_EACH; i++) {
             crash();
           }
@@ -125,34 +112,17 @@ class ThinVolumeManagerCrashTest {
         for (int step = 0; step < STEPS; step++) {
           step(volumes);
         }
-        inject(DiskFault.NONE);
+        disks.inject(DiskFault.NONE);
       }
       assertThat(crashes).as("crashes").isGreaterThan(500);
-      assertThat(readAll(directory, metadata.copy(), data.copy())).isEqualTo(now);
-    }
-
-    private void inject(DiskFault fault) {
-      metadata.inject(fault);
-      data.inject(fault);
-      directory.inject(fault);
-    }
-
-    private static PoolFiles files(CrashingDirectory directory) {
-      return PoolFiles.of(Path.of("pool.meta"), Path.of("pool.data"))
-          .withCatalog(new CrashingFileSystem(directory).path("pool.catalog"));
-    }
-
-    private static ThinVolumeManager open(
-        CrashingDirectory directory, CrashingDisk metadata, CrashingDisk data) throws IOException {
-      return ThinVolumeManager.open(
-          files(directory), metadata, data, null, new SimulatedPoolClock());
+      assertThat(readAll(disks.copy())).isEqualTo(now);
     }
 
     private void crash() {
       crashes++;
       var chance = new Random(random.nextLong());
       try {
-        var found = readAll(directory.crash(chance), metadata.crash(chance), data.crash(chance));
+        var found = readAll(disks.crash(chance));
         if (!possible.contains(found)) {
           throw new AssertionError("%s is found, possible are %s".formatted(found, possible));
         }
@@ -162,10 +132,9 @@ class ThinVolumeManagerCrashTest {
     }
 
     /// Reads every volume after extending it to the maximum size.
-    private static Map<String, VolumeState> readAll(
-        CrashingDirectory directory, CrashingDisk metadata, CrashingDisk data) throws IOException {
+    private static Map<String, VolumeState> readAll(SimulatedPool crashed) throws IOException {
       var found = new TreeMap<String, VolumeState>();
-      try (var volumes = open(directory, metadata, data)) {
+      try (var volumes = crashed.open(null, new SimulatedPoolClock(), false)) {
         for (var volume : volumes.list()) {
           int blocks = (int) (volume.sizeBytes() / BLOCK);
           if (!volume.isSnapshot()) {
@@ -181,7 +150,7 @@ class ThinVolumeManagerCrashTest {
                   firstBytes(volumes, volume.name())));
         }
       }
-      ThinPoolFixture.checkConsistent(metadata.copy());
+      ThinPoolFixture.checkConsistent(crashed.metadata().copy());
       return found;
     }
 

@@ -217,8 +217,19 @@ class VolumeCatalogTest {
   }
 
   @Test
+  void olderReleasesAreExcludedByTheHeaderAlone() throws IOException {
+    Files.writeString(file, line("lumeo-catalog 2") + line("drop 1"));
+
+    try (var catalog = VolumeCatalog.open(file)) {
+      catalog.excludeOlderReleases();
+    }
+
+    assertThat(file).hasContent(line("lumeo-catalog 3") + line("drop 1"));
+  }
+
+  @Test
   void newerFormatIsRejected() throws IOException {
-    Files.writeString(file, line("lumeo-catalog 3"));
+    Files.writeString(file, line("lumeo-catalog 4"));
     assertThatThrownBy(this::open).isInstanceOf(StorageException.Unsupported.class);
 
     Files.writeString(file, line("lumeo-catalog 2") + line("encrypt id=7"));

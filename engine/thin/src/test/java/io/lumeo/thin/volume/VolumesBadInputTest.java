@@ -414,7 +414,8 @@ class VolumesBadInputTest {
       assertThat(volumes.status().dataTotalBytes()).isEqualTo(5 * MIB);
       assertThat(volumes.status().metadataTotalBytes()).isEqualTo(MIB);
     }
-    assertThat(other.toFile().list()).containsExactlyInAnyOrder("m", "d", "m.catalog");
+    assertThat(other.toFile().list())
+        .containsExactlyInAnyOrder("m", "d", "m.catalog", "m.catalog.checksums");
   }
 
   @Test

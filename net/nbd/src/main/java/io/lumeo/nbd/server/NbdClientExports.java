@@ -6,6 +6,7 @@ import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.linux.ChannelDescriptors;
+import io.lumeo.block.linux.PeerProcess;
 import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
@@ -14,12 +15,15 @@ import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdGrant;
+import io.lumeo.nbd.writer.ClientProgram;
+import io.lumeo.nbd.writer.ExportBindings;
 import io.lumeo.nbd.writer.HolderConnection;
 import io.lumeo.nbd.writer.HolderRegistry;
 import io.lumeo.nbd.writer.InaccessibleExport;
 import io.lumeo.nbd.writer.NbdPeer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
@@ -52,6 +56,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
   private NbdExportName opened = NbdExportName.parse("");
 
   private volatile @Nullable HolderConnection connection;
+  private volatile ExportBindings.@Nullable BoundConnection binding;
 
   /// @param otherUser null for a client that may use all exports
   NbdClientExports(NbdServer server, SocketChannel socket, @Nullable PeerCredentials otherUser) {
@@ -81,7 +86,8 @@ final class NbdClientExports implements NbdNegotiationHandler {
           "this mount or client is of Lumeo 0.2.0, which this server does not support; unmount the"
               + " volume, and mount it again with release 0.3.0 or later");
     }
-    var name = NbdExportName.parse(text);
+    var requested = NbdExportName.parse(text);
+    var name = program() == ClientProgram.VIRTUAL_MACHINE ? requested.reconnecting() : requested;
     var found = findGrant(name.volume(), null);
     var export = open(name.volume(), found, name.reconnects());
     opened = name;
@@ -103,7 +109,9 @@ final class NbdClientExports implements NbdNegotiationHandler {
   public NbdExport select(NbdExport export) throws IOException {
     var holders = server.holders();
     if (holders != null) {
-      var joined = holders.connect(export, opened, peer(grant, opened.isGuest()));
+      var peer = peer(grant, opened.isGuest());
+      bindName(export, peer);
+      var joined = holders.connect(export, opened, peer);
       if (joined.isDetached()) {
         joined.close();
         return InaccessibleExport.replacing(export);
@@ -114,6 +122,29 @@ final class NbdClientExports implements NbdNegotiationHandler {
     }
 
     return export;
+  }
+
+  /// Refuses a process that reconnects by a name that now stands for another volume. It then keeps
+  /// trying. An attachment needs no binding, because it opens a UUID.
+  private void bindName(NbdExport export, NbdPeer peer) throws IOException {
+    endBinding(false); // that of an earlier attempt in this handshake
+    if (opened.holder().isEmpty()
+        && (opened.reconnects() || peer.program().resumesLostConnections())
+        && socket.getLocalAddress() instanceof UnixDomainSocketAddress address) {
+      var process = peerLifetime();
+      if (process.pid() > 0) {
+        binding =
+            server.bindings().bind(process, address.getPath(), opened.volume(), uuidOf(export));
+      }
+    }
+  }
+
+  private void endBinding(boolean isClean) {
+    var ended = binding;
+    binding = null;
+    if (ended != null) {
+      ended.end(isClean);
+    }
   }
 
   @Override
@@ -179,6 +210,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
   ///
   /// @param isClean whether the client has asked for that
   void leave(boolean isClean) {
+    endBinding(isClean);
     var ended = connection;
     connection = null;
     if (ended != null) {
@@ -243,6 +275,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
             client,
             remote.getAddress().getHostAddress(),
             NbdPeer.Trust.REMOTE,
+            ClientProgram.UNKNOWN,
             null,
             new TcpEndpoints(
                 local.getAddress().getHostAddress(), local.getPort(), remote.getPort()),
@@ -251,9 +284,16 @@ final class NbdClientExports implements NbdNegotiationHandler {
             client,
             VolumeHolder.hostName(),
             found == null ? NbdPeer.Trust.OWNER : NbdPeer.Trust.LOCAL_USER,
+            program(),
             isGuest ? peerLifetime() : null,
             null,
             this::disconnect);
+  }
+
+  private ClientProgram program() throws IOException {
+    return socket.getLocalAddress() instanceof UnixDomainSocketAddress
+        ? ClientProgram.ofProcess(PeerProcess.pidOf(ChannelDescriptors.of(socket)))
+        : ClientProgram.UNKNOWN;
   }
 
   /// The JDK reports only the user of a peer, so this needs the socket's descriptor.

@@ -7,6 +7,7 @@ import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.nbd.writer.ExportBindings;
 import io.lumeo.nbd.writer.HolderRegistry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -57,6 +58,7 @@ public final class NbdServer implements Closeable {
   private final LongAdder evicted = new LongAdder();
   private final LongAdder failedHandshakes = new LongAdder();
   private final LongAdder stalled = new LongAdder();
+  private final ExportBindings bindings = new ExportBindings(ExportBindings.SHARED_MEMORY);
   private final GrantEnforcer grantEnforcer;
   private volatile boolean isRestarting;
   private boolean closed; // guarded by connections
@@ -319,6 +321,10 @@ public final class NbdServer implements Closeable {
 
   GrantEnforcer grantEnforcer() {
     return grantEnforcer;
+  }
+
+  ExportBindings bindings() {
+    return bindings;
   }
 
   @Nullable HolderRegistry holders() {

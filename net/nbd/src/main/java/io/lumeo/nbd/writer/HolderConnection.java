@@ -2,6 +2,7 @@ package io.lumeo.nbd.writer;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.KeylessVolumeGuard;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.block.holder.HolderRequest.RequestState;
@@ -27,8 +28,9 @@ public final class HolderConnection implements BlockDevice {
   final boolean isShared;
 
   private final BlockDevice device;
+  private final KeylessVolumeGuard keyless;
   private final VolumeArbiter arbiter;
-  private final boolean isSynchronous;
+  private final boolean mayReconnect;
   private final long negotiatedSizeBytes;
   private final Runnable onClose;
   private final Object admission = new Object();
@@ -40,6 +42,7 @@ public final class HolderConnection implements BlockDevice {
 
   private volatile VolumeHolders lastOfExport = VolumeHolders.NONE;
   private volatile @Nullable String refusal;
+  private volatile boolean mayOutliveMachine;
   private volatile boolean isAdmitted;
   private volatile boolean isDetached;
   private volatile boolean hasDisconnected;
@@ -55,6 +58,7 @@ public final class HolderConnection implements BlockDevice {
       Runnable onClose) {
     this.export = export;
     this.device = export.device();
+    this.keyless = new KeylessVolumeGuard(device, export.name(), export::mayBeEncrypted);
     this.negotiatedSizeBytes = device.sizeBytes();
     this.peer = peer;
     this.isGuest = isGuest;
@@ -62,32 +66,36 @@ public final class HolderConnection implements BlockDevice {
     this.holder = name.holder();
     this.arbiter = arbiter;
     this.onClose = onClose;
-    // Such a client outlives a power failure of this machine, and does not resend completed writes.
-    this.isSynchronous = peer.isRemote() && name.reconnects() && !export.isReplicated();
+    this.mayReconnect = peer.mayReconnect(name);
+    this.mayOutliveMachine = peer.isRemote() || peer.program().mayServeAnotherMachine();
   }
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    if (isSynchronous) {
+    if (isSynchronous()) {
       writeThrough(offset, source);
     } else {
+      keyless.checkWrite(offset, source);
       change(() -> device.write(offset, source));
     }
   }
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
+    keyless.checkWrite(offset, source);
     change(() -> device.writeThrough(offset, source));
   }
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
+    keyless.checkErase(offset);
     change(() -> device.discard(offset, lengthBytes));
     flushIfSynchronous();
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
+    keyless.checkErase(offset);
     change(() -> device.writeZeroes(offset, lengthBytes, mode));
     flushIfSynchronous();
   }
@@ -129,7 +137,7 @@ public final class HolderConnection implements BlockDevice {
 
   @Override
   public boolean hasBlockingWrites() {
-    return isSynchronous || device.hasBlockingWrites();
+    return isSynchronous() || device.hasBlockingWrites();
   }
 
   @Override
@@ -188,6 +196,9 @@ public final class HolderConnection implements BlockDevice {
     }
     version = current.version();
     var own = current.find(holder);
+    if (!isGuest && own.isPresent()) {
+      mayOutliveMachine = peer.isRemote() || own.get().isRemote();
+    }
     if (holder.isEmpty()
         ? peer.isRemote() && current.blocking(peer.asGuest(Access.READER, "")).isPresent()
         : isGuest
@@ -266,8 +277,14 @@ public final class HolderConnection implements BlockDevice {
     }
   }
 
+  /// Whether each change must be durable when it completes. A disk may forget unflushed writes only
+  /// if its user forgets them too, and a client that reconnects does not repeat them.
+  private boolean isSynchronous() {
+    return mayReconnect && (mayOutliveMachine || export.needsFlushToSurviveKills());
+  }
+
   private void flushIfSynchronous() throws IOException {
-    if (isSynchronous) {
+    if (isSynchronous()) {
       flush();
     }
   }

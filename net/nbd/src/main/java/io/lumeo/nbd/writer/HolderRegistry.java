@@ -62,6 +62,9 @@ public final class HolderRegistry implements AutoCloseable {
   public HolderConnection connect(NbdExport export, NbdExportName name, NbdPeer peer)
       throws IOException {
     var uuid = export.uuid().orElseThrow();
+    if (peer.mayReconnect(name)) {
+      export.expectReconnects();
+    }
     var arbiter = retain(uuid);
     try {
       var connection =

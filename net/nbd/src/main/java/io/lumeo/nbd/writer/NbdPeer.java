@@ -13,6 +13,7 @@ import io.lumeo.block.holder.VolumeHolder.LocalGuest;
 import io.lumeo.block.holder.VolumeHolder.RemoteAttachment;
 import io.lumeo.block.holder.VolumeHolder.RemoteGuest;
 import io.lumeo.nbd.NbdControlRequest.RequestedHolder;
+import io.lumeo.nbd.NbdExportName;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ public record NbdPeer(
     String client,
     String host,
     Trust trust,
+    ClientProgram program,
     @Nullable HolderLifetime lifetime,
     @Nullable TcpEndpoints endpoints,
     Runnable disconnect) {
@@ -43,6 +45,11 @@ public record NbdPeer(
 
   boolean isRemote() {
     return trust == Trust.REMOTE;
+  }
+
+  /// Whether it may reconnect to an export after a crash, and then rely on its completed writes.
+  boolean mayReconnect(NbdExportName export) {
+    return export.reconnects() || (!export.writeback() && program.mayReconnect());
   }
 
   /// Equal for all connections of one client on one machine.

@@ -21,6 +21,7 @@ import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdHolderStore;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The cases with concurrent requests or timing, which the sequential `HolderModelTest` cannot
@@ -42,15 +44,15 @@ class HolderRegistryTest {
 
   private final AtomicInteger durableWrites = new AtomicInteger();
   private final MemoryDevice memory = new MemoryDevice(8192);
-  private final GatedDevice gated =
-      new GatedDevice(
-          new ForwardingDevice(memory) {
-            @Override
-            public void writeThrough(long offset, MemorySegment source) throws IOException {
-              durableWrites.incrementAndGet();
-              super.writeThrough(offset, source);
-            }
-          });
+  private final GatedDevice gated = new GatedDevice(memory);
+  private final BlockDevice counting =
+      new ForwardingDevice(gated) {
+        @Override
+        public void writeThrough(long offset, MemorySegment source) throws IOException {
+          durableWrites.incrementAndGet();
+          gated.write(offset, source);
+        }
+      };
   private final AtomicReference<VolumeHolders> stored = new AtomicReference<>(VolumeHolders.NONE);
   private final List<String> disconnected = new ArrayList<>();
   private final Storage storage = new Storage();
@@ -59,7 +61,8 @@ class HolderRegistryTest {
   private final class Storage implements NbdHolderStore, NbdExport {
     int failingChanges;
     int busyLeases;
-    boolean isReplicated = true;
+    boolean isCluster;
+    boolean expectsReconnects;
 
     @Override
     public String gateway() {
@@ -99,7 +102,7 @@ class HolderRegistryTest {
 
     @Override
     public BlockDevice device() {
-      return gated;
+      return counting;
     }
 
     @Override
@@ -113,8 +116,13 @@ class HolderRegistryTest {
     }
 
     @Override
-    public boolean isReplicated() {
-      return isReplicated;
+    public void expectReconnects() {
+      expectsReconnects = true;
+    }
+
+    @Override
+    public boolean needsFlushToSurviveKills() {
+      return isCluster;
     }
 
     @Override
@@ -157,7 +165,16 @@ class HolderRegistryTest {
     attach("id", "one", Access.WRITER);
     try (var _ = connect("one", "#id")) {
       registry.disconnect(
-          VOLUME, "id", new NbdPeer("database", "one", NbdPeer.Trust.REMOTE, null, null, () -> {}));
+          VOLUME,
+          "id",
+          new NbdPeer(
+              "database",
+              "one",
+              NbdPeer.Trust.REMOTE,
+              ClientProgram.UNKNOWN,
+              null,
+              null,
+              () -> {}));
       assertThat(disconnected).isEmpty();
 
       registry.disconnect(VOLUME, "id", peer("one"));
@@ -178,12 +195,61 @@ class HolderRegistryTest {
     assertThat(write(connect("one", "#rebooted"))).isTrue();
   }
 
-  @Test
-  void poolFlushesEachWriteOfARemoteClient() throws IOException {
-    storage.isReplicated = false;
+  @ParameterizedTest
+  @CsvSource({
+    // cluster, trust, program, export name, survives a kill, durable
+    "false, REMOTE, UNKNOWN,        reconnect/v, true,  true",
+    "false, REMOTE, UNKNOWN,        v,           true,  true",
+    "false, REMOTE, UNKNOWN,        writeback/v, false, false",
+    "false, OWNER,  UNKNOWN,        reconnect/v, true,  true",
+    "false, OWNER,  QEMU_SERVER,    shared/v,    true,  true",
+    "false, OWNER,  LOCAL_CONSUMER, reconnect/v, true,  false",
+    "false, OWNER,  LOCAL_CONSUMER, v,           true,  false",
+    "false, OWNER,  COPY_TOOL,      v,           false, false",
+    "true,  OWNER,  LOCAL_CONSUMER, v,           true,  true",
+    "true,  OWNER,  COPY_TOOL,      reconnect/v, true,  true",
+    "true,  OWNER,  COPY_TOOL,      v,           false, false"
+  })
+  void writeSurvivesWhateverItsClientSurvives(
+      boolean isCluster,
+      NbdPeer.Trust trust,
+      ClientProgram program,
+      String name,
+      boolean survivesKill,
+      boolean isDurable)
+      throws IOException {
+    storage.isCluster = isCluster;
+    var peer = new NbdPeer("web", "one", trust, program, null, peer("one").endpoints(), () -> {});
 
-    assertThat(write(connect("one", ""))).isTrue();
-    assertThat(durableWrites).hasValue(1);
+    assertThat(write(registry.connect(storage, NbdExportName.parse(name), peer))).isTrue();
+
+    assertThat(storage.expectsReconnects).isEqualTo(survivesKill);
+    assertThat(durableWrites).hasValue(isDurable ? 1 : 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void poolFlushesEachWriteOfAMountOnlyIfItIsOnAnotherMachine(boolean isTunneled)
+      throws IOException {
+    var peer =
+        new NbdPeer(
+            VolumeHolder.LOCAL,
+            "here",
+            NbdPeer.Trust.OWNER,
+            ClientProgram.UNKNOWN,
+            null,
+            null,
+            () -> {});
+    var lifetime =
+        isTunneled
+            ? new HolderLifetime("another boot", 1, 0, 0, "/run")
+            : HolderLifetime.ofPath(Path.of("/proc"));
+    registry.attach(storage, holder("id", Access.WRITER, lifetime), peer, false);
+
+    assertThat(write(registry.connect(storage, NbdExportName.parse("reconnect/v#id"), peer)))
+        .isTrue();
+
+    assertThat(durableWrites).hasValue(isTunneled ? 1 : 0);
   }
 
   @Test
@@ -215,7 +281,14 @@ class HolderRegistryTest {
   @Test
   void attachmentThroughATunnelDoesNotEndWithTheBootOfAnotherMachine() throws IOException {
     var loopback =
-        new NbdPeer(VolumeHolder.LOCAL, "here", NbdPeer.Trust.OWNER, null, null, () -> {});
+        new NbdPeer(
+            VolumeHolder.LOCAL,
+            "here",
+            NbdPeer.Trust.OWNER,
+            ClientProgram.UNKNOWN,
+            null,
+            null,
+            () -> {});
     registry.attach(
         storage,
         holder("id", Access.WRITER, new HolderLifetime("another boot", 1, 0, 0, "/gone")),
@@ -256,7 +329,8 @@ class HolderRegistryTest {
     registry.answer(
         VOLUME,
         "id",
-        new NbdPeer("database", "one", NbdPeer.Trust.REMOTE, null, null, () -> {}),
+        new NbdPeer(
+            "database", "one", NbdPeer.Trust.REMOTE, ClientProgram.UNKNOWN, null, null, () -> {}),
         RequestState.NONE);
     registry.answer(VOLUME, "id", peer("one"), RequestState.FROZEN);
 
@@ -283,6 +357,7 @@ class HolderRegistryTest {
         "web",
         address,
         NbdPeer.Trust.REMOTE,
+        ClientProgram.UNKNOWN,
         null,
         new TcpEndpoints("192.0.2.1", 10809, 40000),
         () -> disconnected.add(address));

@@ -5,6 +5,7 @@ import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -12,24 +13,39 @@ import io.lumeo.copies.backup.PoolScrubber;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 
-/// Scrubs pools of one host against their repositories, and records that in the audit log.
+/// Scrubs and repairs the pools of one host, and records that in the audit log.
 public record ScrubRun(
     ManagedHost host,
     SnapshotCopyRun audit,
     BackupCatalog catalog,
     SecretReader secrets,
     InstantSource clock) {
+  /// Where good data may be found.
+  ///
+  /// @param areChosen whether a user has named the repositories, to have their backups compared
+  /// @param hosts the configured systems
+  public record Sources(
+      List<RepositorySettings> repositories,
+      boolean areChosen,
+      List<HostSettings> hosts,
+      HostOpener opener) {}
+
+  /// Opens a system that may have copies.
+  @FunctionalInterface
+  public interface HostOpener {
+    /// Creates its driver.
+    ManagedHost open(HostSettings settings) throws IOException;
+  }
+
   /// The configured repositories, and the others to which the host's volumes were backed up.
   public List<RepositorySettings> repositories(List<RepositorySettings> configured)
       throws StorageException {
@@ -48,14 +64,15 @@ public record ScrubRun(
     return List.copyOf(byAddress.values());
   }
 
-  /// Scrubs a pool. Repositories that cannot be opened are among the report's errors, or fail the
-  /// scrub if that leaves nothing to report.
+  /// Scrubs a pool. Sources that it needs but cannot open are among the report's errors, or fail
+  /// the scrub if that leaves nothing to report.
   ///
   /// @param readLimit in bytes per second
   /// @throws StorageException if the pool does not support the mode or is inaccessible
   public ScrubReport scrub(
       Pool pool,
-      List<RepositorySettings> repositories,
+      Sources sources,
+      PoolScrubber.Scope scope,
       ScrubMode mode,
       long readLimit,
       ProgressMonitor progress)
@@ -67,10 +84,12 @@ public record ScrubRun(
       return run(
           new PoolScrubber(
               host.system(), pool, ScrubMode.CHECK, planner, RateLimiter.of(readLimit), progress),
-          repositories);
+          pool,
+          scope,
+          sources);
     }
     return audit.recorded(
-        "pool.scrub",
+        scope == PoolScrubber.Scope.KNOWN_DAMAGE ? "pool.heal" : "pool.scrub",
         host,
         pool.uuid(),
         pool.name(),
@@ -84,42 +103,34 @@ public record ScrubRun(
                     audit.applier(),
                     RateLimiter.of(readLimit),
                     progress),
-                repositories);
+                pool,
+                scope,
+                sources);
           }
         },
         report ->
             "%s: %s%s"
                 .formatted(
                     report.pool(),
-                    report.summary(),
+                    scope == PoolScrubber.Scope.KNOWN_DAMAGE ? report.outcome() : report.summary(),
                     report.errors().stream().findFirst().map("; "::concat).orElse("")));
   }
 
-  private ScrubReport run(PoolScrubber scrubber, List<RepositorySettings> repositories)
+  private ScrubReport run(PoolScrubber scrubber, Pool pool, PoolScrubber.Scope scope, Sources known)
       throws StorageException {
-    var sessions = new ArrayList<RepositorySession>();
-    var open = new ArrayList<ResticRepository>();
-    var unavailable = new ArrayList<String>();
-    try {
-      for (var settings : repositories) {
-        try {
-          sessions.add(new RepositorySession(settings, false, secrets, catalog, clock));
-          open.add(sessions.getLast().repository());
-        } catch (StorageException.Cancelled stopped) {
-          throw stopped;
-        } catch (StorageException failure) {
-          unavailable.add(
-              "cannot use the repository %s: %s".formatted(settings.name(), failure.getMessage()));
-        }
-      }
-      var report = scrubber.run(open, unavailable);
-      if (report.snapshots() == 0 && report.affected().isEmpty() && !report.errors().isEmpty()) {
+    try (var sources = new KnownScrubSources(this, known)) {
+      var report = scrubber.run(scope, sources);
+      if (pool.checksums() == null
+          && report.snapshots() == 0
+          && report.affected().isEmpty()
+          && !report.errors().isEmpty()) {
         throw new StorageException.CommandFailed(
             "nothing was compared: " + report.errors().getFirst());
       }
+      if (!report.damagedBackups().isEmpty() && sources.areWritable()) {
+        sources.updateLastBackups();
+      }
       return report;
-    } finally {
-      sessions.forEach(RepositorySession::close);
     }
   }
 }

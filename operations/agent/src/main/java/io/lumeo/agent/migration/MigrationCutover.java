@@ -16,6 +16,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.property.Property;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -310,14 +312,15 @@ public final class MigrationCutover {
       throws StorageException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
-    var kept =
-        old.properties()
-            .keptBy(Property.Operation.MIGRATION)
-            .filter(targetState.pool().traits()::supports);
     var clone =
         new Change.CreateClone(
-            copy, migration.draftName(targetState), false, tags, VolumeSettings.of(kept), null);
-    var draft = run.create(run.target(), clone, copy);
+            copy, migration.draftName(targetState), false, tags, VolumeSettings.NONE, null);
+    var wanted =
+        old.properties()
+            .keptBy(Property.Operation.MIGRATION)
+            .withoutDefaults()
+            .filter(targetState.pool().traits()::supports);
+    var draft = run.create(run.target(), withAccepted(clone, wanted), copy);
     run.snapshot(
         run.target(),
         targetState.inventory(),
@@ -326,6 +329,24 @@ public final class MigrationCutover {
             targetState.inventory(), draft.pool(), migration.settings().name() + "-first-"),
         new TreeSet<>(List.of(migration.tag(), VolumeTags.sameAs(last.uuid()))));
     return draft;
+  }
+
+  /// Adds the properties that the target accepts. [MigrationResult] names the others.
+  private Change.CreateClone withAccepted(Change.CreateClone clone, PropertyValues wanted)
+      throws StorageException {
+    var accepted = clone;
+    for (var property : PropertyTable.all().stream().filter(wanted::has).toList()) {
+      var values = accepted.properties().with(wanted.filter(property::equals));
+      var extended = accepted.withSettings(VolumeSettings.of(values));
+      try {
+        var _ = run.target().system().plan(extended);
+        accepted = extended;
+      } catch (StorageException.Refused | StorageException.Unsupported refusal) {
+        System.getLogger(MigrationCutover.class.getName())
+            .log(System.Logger.Level.INFO, refusal.getMessage());
+      }
+    }
+    return accepted;
   }
 
   /// Runs the idempotent steps after the commit.
@@ -343,6 +364,9 @@ public final class MigrationCutover {
       if (last.isEmpty() || differ(run.snapshot(sourceState), last.get())) {
         throw writtenAfterCommit(sourceState.nameOf(old.get()));
       }
+      // After a boot, a mount by UUID or label could otherwise find the old file system.
+      run.applyIfSupported(
+          run.context().host(), new Change.Maintain(old.get().uuid(), Change.MaintenanceTask.SKIP));
     }
     stages.accept(Stage.CLEANING_UP);
     var targetState = run.readTarget();

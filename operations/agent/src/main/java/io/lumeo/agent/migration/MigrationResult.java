@@ -39,6 +39,13 @@ public record MigrationResult(
     finished.unselecting().stream()
         .map("policy '%s' selected the old volume but does not select the new one"::formatted)
         .forEach(notes::add);
+    var arrived = finished.volume().properties();
+    finished.old().stream()
+        .map(old -> old.properties().withoutDefaults())
+        .map(all -> all.filter(it -> !all.get(it).equals(arrived.get(it))))
+        .filter(lost -> !lost.isEmpty())
+        .map("the target does not accept %s"::formatted)
+        .forEach(notes::add);
     return new MigrationResult(
         address(
             names(endpoints.target(), finished.targetState(), migration.targetSystem()),

@@ -148,7 +148,7 @@ public record MigrationRun(
             there.freeName(context.name(), snapshot.name()),
             SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, id),
             id);
-    return copyRun().copy(job, progress);
+    return copyRun().copy(job, context.configuration().state(), progress);
   }
 
   /// Gives the volume back to its writer if a finish had fenced it, and deletes the snapshots and

@@ -27,7 +27,6 @@ import java.util.stream.Stream;
 public record VolumeMigration(PolicySettings policy, MigrationSettings settings) {
   private static final int MARK_LENGTH = 6;
   private static final int MAX_STEM_LENGTH = 16;
-  private static final String DEPARTED = "lumeo.departed=";
 
   /// Returns the migration that a policy defines; empty for an ordinary policy.
   public static Optional<VolumeMigration> of(PolicySettings policy) {
@@ -142,7 +141,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
   /// The tag that the old volume gets just before the commit. It loses it before the draft is
   /// deleted, so with this tag and without a draft the commit has happened.
   String departureTag() {
-    return DEPARTED + id();
+    return VolumeTags.departed(id());
   }
 
   boolean isDeparting(Inventory here) {
@@ -178,7 +177,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
   Optional<Volume> arrivedIn(SnapshotCopyTarget there) {
     return createdIn(there)
         .filter(volume -> !volume.name().equals(draftName(there)))
-        .filter(volume -> volume.tags().stream().noneMatch(tag -> tag.startsWith(DEPARTED)))
+        .filter(volume -> !VolumeTags.hasDeparted(volume.tags()))
         .findFirst();
   }
 

@@ -143,7 +143,7 @@ record BackupBacklog(BackupDestination destination) {
     return destination.backups(backup ->
         histories.contains(backup.history())
             && catalog.owns(backup.version())
-            && !catalog.isDamaged(backup.id()));
+            && !catalog.isDamaged(backup));
   }
 
   private void backUp(String uuid, BiConsumer<String, String> onDone) throws IOException {
@@ -273,8 +273,7 @@ record BackupBacklog(BackupDestination destination) {
   /// Complete groups are a series of their own, in which no incomplete one can displace them.
   private Set<BackupGroup> keptGroups() throws StorageException {
     var catalog = BackupDestination.catalog(destination.context()).read();
-    var groups =
-        BackupGroup.completeIn(destination.backups(backup -> !catalog.isDamaged(backup.id())));
+    var groups = BackupGroup.completeIn(destination.backups(backup -> !catalog.isDamaged(backup)));
     var kept = new HashSet<>(groups.keySet());
     deletions(groups.values().stream().map(List::getFirst).toList(), VolumeBackup::host)
         .forEach(backup -> kept.remove(backup.group()));

@@ -10,6 +10,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.copies.VerifiedSnapshotView;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SnapshotUploader;
 import io.lumeo.copies.backup.VolumeBackup;
@@ -62,9 +63,17 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
           try (var io =
               JobIoMeter.start(
                   snapshot.pool(), "backup", "%s to %s".formatted(name, repository.name()))) {
-            var uploader =
-                new SnapshotUploader(io.meter(host.system()), inventory, snapshot, repository);
-            return upload(uploader, inventory, snapshot, session, manifest, options, progress);
+            return VerifiedSnapshotView.transfer(
+                io.meter(host.system()),
+                inventory,
+                snapshot,
+                session.catalog().directory(),
+                audit.applier(),
+                source -> {
+                  var uploader = new SnapshotUploader(source, inventory, snapshot, repository);
+                  return upload(
+                      uploader, inventory, snapshot, session, manifest, options, progress);
+                });
           }
         },
         done -> "%s %s".formatted(name, summarize(repository, done)));
@@ -96,8 +105,8 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
         audit.author().actor(), audit.author().source(), VERB, host.name(), targets);
   }
 
-  /// Repeating a backup repairs it, so it keeps its version and manifest. Only if the manifest is
-  /// lost is the backup replaced.
+  /// Repeating a backup repairs it, so it keeps its version and manifest. It is replaced if its
+  /// manifest is lost, if it has wrong data, or if only its tags differ.
   private SnapshotUploader.UploadResult upload(
       SnapshotUploader uploader,
       Inventory inventory,
@@ -109,6 +118,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
       throws StorageException {
     var backups = session.list().backups();
     var catalog = session.catalog().read();
+    catalog.checkWritable(session.store().name());
     var history = VolumeBackup.historyOf(inventory, snapshot);
     if (backups.stream()
         .anyMatch(backup -> backup.history().equals(history) && !catalog.owns(backup.version()))) {
@@ -145,7 +155,11 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
             audit.applier(),
             progress);
     if (existing != null) {
-      if (manifest.isEmpty() && !existing.id().equals(done.backup().id())) {
+      boolean isRetagged =
+          existing.tree().equals(done.backup().tree())
+              && existing.name().equals(done.backup().name());
+      if ((manifest.isEmpty() || existing.hasWrongData() || isRetagged)
+          && !existing.id().equals(done.backup().id())) {
         session.repository().forget(List.of(existing.resticId()));
       }
       session.catalog().edit(contents -> contents.verifications().remove(existing.id()));

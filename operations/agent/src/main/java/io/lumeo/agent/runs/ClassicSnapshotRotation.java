@@ -1,6 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.validation.ClassicSnapshotCost;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
@@ -27,7 +28,8 @@ import java.util.stream.Stream;
 ///
 /// Invalid snapshots and those in the trash go first. A valid one goes only if its volume keeps the
 /// policy's minimum, which is at least one. So rotation never leaves a volume without a valid
-/// snapshot, even if the next one cannot be created.
+/// snapshot, even if the next one cannot be created. Nor does it delete a volume's last snapshot
+/// that cannot overflow.
 ///
 /// A clock jump does not stop it, since every start after an outage looks like one. Counts and
 /// space decide how many snapshots go; the time affects only which.
@@ -95,17 +97,26 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
                 List.of(Message.of("raise snapshot.perOrigin"))));
   }
 
+  /// Whether a volume keeps a snapshot that cannot overflow when retention runs after the next one.
+  boolean keepsCompleteStore(ResolvedPolicy policy, Volume origin) {
+    var expiring = expiringWithNext(policy, origin);
+    return withCompleteStore(policy, origin.uuid()).anyMatch(it -> !expiring.contains(it.uuid()));
+  }
+
+  /// Returns the next invalid or trashed snapshot to delete; empty if deleting all of them would
+  /// not free `missingBytes`.
+  Optional<Volume> forCompleteStore(Volume origin, long missingBytes) {
+    return firstIfEnough(dispensable(origin.pool()), missingBytes);
+  }
+
   /// Returns the next snapshot to delete for a new snapshot of `origin`; empty if deleting all that
   /// may go would not free `missingBytes`. Those that the new one would expire go before others.
   Optional<Volume> forNewSnapshot(ResolvedPolicy policy, Volume origin, long missingBytes) {
-    var next = RetentionCandidate.planned("new", origin.uuid(), context.now(), policy.id());
-    var expiring = uuids(RetentionRun.deletions(context, policy, inventory, List.of(next)));
+    var expiring = expiringWithNext(policy, origin);
     var order = Comparator.comparing((Volume it) -> !expiring.contains(it.uuid()));
     var all = new ArrayList<>(dispensable(origin.pool()));
     all.addAll(aboveMinimum(policy, origin.pool(), order));
-    return all.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum() < missingBytes
-        ? Optional.empty()
-        : all.stream().findFirst();
+    return firstIfEnough(all, missingBytes);
   }
 
   /// Returns the next snapshot to delete for the growth of a store. Of the valid ones, only older
@@ -139,6 +150,31 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
         : Optional.empty();
   }
 
+  private List<String> expiringWithNext(ResolvedPolicy policy, Volume origin) {
+    var next = RetentionCandidate.planned("new", origin.uuid(), context.now(), policy.id());
+    return uuids(RetentionRun.deletions(context, policy, inventory, List.of(next)));
+  }
+
+  private static Optional<Volume> firstIfEnough(List<Volume> snapshots, long missingBytes) {
+    return snapshots.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum() < missingBytes
+        ? Optional.empty()
+        : snapshots.stream().findFirst();
+  }
+
+  private Stream<Volume> withCompleteStore(ResolvedPolicy policy, String origin) {
+    return inventory.snapshotsOf(origin).stream()
+        .filter(it -> isOf(policy, it) && !isInvalid(it) && !VolumeTags.isInTrash(it.tags()))
+        .filter(it -> ClassicSnapshotCost.cannotOverflow(inventory, it));
+  }
+
+  private boolean isLastCompleteStore(ResolvedPolicy policy, Volume snapshot) {
+    return policy.settings().snapshot().reservesCompleteStore()
+        && withCompleteStore(policy, String.valueOf(snapshot.origin()))
+            .max(OLDEST_FIRST)
+            .filter(snapshot::equals)
+            .isPresent();
+  }
+
   /// The snapshots of active policies that are invalid, or that retention moved to the trash.
   private List<Volume> dispensable(String group) {
     return deletable(group)
@@ -155,14 +191,16 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
     var valid =
         deletable(group)
             .filter(it -> isOf(policy, it) && !isInvalid(it) && !VolumeTags.isInTrash(it.tags()))
+            .filter(policy.scope(inventory))
             .sorted(order)
             .toList();
     var left = new HashMap<String, Integer>();
     valid.forEach(it -> left.merge(String.valueOf(it.origin()), 1, Integer::sum));
     var chosen = new ArrayList<Volume>();
     for (var snapshot : valid) {
-      if (left.merge(String.valueOf(snapshot.origin()), -1, Integer::sum)
-          >= policy.retention().minimum()) {
+      if (!isLastCompleteStore(policy, snapshot)
+          && left.merge(String.valueOf(snapshot.origin()), -1, Integer::sum)
+              >= policy.retention().minimum()) {
         chosen.add(snapshot);
       }
     }

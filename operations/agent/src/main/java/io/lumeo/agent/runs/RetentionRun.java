@@ -57,7 +57,7 @@ public final class RetentionRun {
       Instant now,
       Duration clockMoved) {
     return RetentionPlanner.plan(
-        VolumeSelection.snapshots(inventory, inspected),
+        candidates(policy, inventory, inspected),
         policy.retention(),
         now,
         clockMoved,
@@ -73,7 +73,7 @@ public final class RetentionRun {
       Inventory inventory,
       List<RetentionCandidate> planned) {
     var now = context.now();
-    var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
+    var snapshots = new ArrayList<>(candidates(policy, inventory, context.inspected()));
     snapshots.addAll(planned);
     return RetentionPlanner.plan(
             snapshots,
@@ -83,6 +83,20 @@ public final class RetentionRun {
             deletedVolumes(policy, inventory, now),
             classicLimits(policy, inventory))
         .deletions();
+  }
+
+  /// All snapshots, of which those outside [the policy's scope][ResolvedPolicy#scope] are marked.
+  private static List<RetentionCandidate> candidates(
+      ResolvedPolicy policy, Inventory inventory, Set<String> inspected) {
+    var outside =
+        VolumeSelection.uuids(
+            VolumeSelection.snapshotVolumes(inventory)
+                .filter(policy.scope(inventory).negate())
+                .toList());
+    return VolumeSelection.snapshots(inventory, inspected).stream()
+        .map(it ->
+            outside.contains(it.uuid()) ? it.marked(RetentionCandidate.State.OUT_OF_SCOPE) : it)
+        .toList();
   }
 
   /// Validation rejects rules that keep more, but a volume may have been created since.
@@ -190,7 +204,7 @@ public final class RetentionRun {
   private JobRunReport prune(JobRunReport created, ResolvedPolicy policy) throws IOException {
     var now = context.now();
     var inventory = context.system().basicInventory();
-    var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
+    var snapshots = new ArrayList<>(candidates(policy, inventory, context.inspected()));
     for (var line : created.lines()) {
       if (line.result() instanceof JobActionResult.DryRun(var plan)) {
         for (var change : snapshotsIn(plan.change())) {

@@ -17,6 +17,7 @@ import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyPreview;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.VerifiedSnapshotView;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
@@ -24,6 +25,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.function.Function;
@@ -41,11 +43,12 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   /// A requested copy.
   ///
-  /// @param fromPool the UUID of the pool that has the snapshot
+  /// @param inventory the source host's
   /// @param name of the snapshot, for people: `vg0/home-monday`
   public record Job(
       ManagedHost from,
-      String fromPool,
+      Inventory inventory,
+      Volume snapshot,
       String name,
       SnapshotCopyTarget to,
       SnapshotCopyRequest request) {
@@ -77,7 +80,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
       all.add(VolumeTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
       return new Job(
           from,
-          snapshot.pool(),
+          inventory,
+          snapshot,
           name,
           to,
           new SnapshotCopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
@@ -168,8 +172,9 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   /// Copies a snapshot, or resumes an interrupted copy.
   ///
+  /// @param state the state directory of the source
   /// @throws StorageException if the copy fails; the next attempt resumes it
-  public SnapshotCopyResult copy(Job job, ProgressMonitor progress) throws IOException {
+  public SnapshotCopyResult copy(Job job, Path state, ProgressMonitor progress) throws IOException {
     return recorded(
         VERB,
         job.from(),
@@ -177,13 +182,17 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         job.title(),
         () -> {
           checkReadable(job);
-          try (var source = JobIoMeter.start(job.fromPool(), "copy", job.title());
+          try (var source = JobIoMeter.start(job.snapshot().pool(), "copy", job.title());
               var target = JobIoMeter.start(job.to().pool().uuid(), "copy", job.title())) {
-            return new SnapshotCopier(
-                    source.meter(job.from().system()),
-                    target.meter(job.to().host().system()),
-                    applier())
-                .copy(job.request(), progress);
+            return VerifiedSnapshotView.transfer(
+                source.meter(job.from().system()),
+                job.inventory(),
+                job.snapshot(),
+                state,
+                applier(),
+                from ->
+                    new SnapshotCopier(from, target.meter(job.to().host().system()), applier())
+                        .copy(job.request(), progress));
           }
         },
         copied -> "%s %s".formatted(job.name(), summarize(job, copied)));

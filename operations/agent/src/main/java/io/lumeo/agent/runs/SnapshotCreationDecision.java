@@ -10,6 +10,7 @@ import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotAdmissionChecker;
+import io.lumeo.policies.SnapshotCowSize;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
@@ -147,6 +148,20 @@ sealed interface SnapshotCreationDecision {
       }
       var bytes = settings().initialStoreBytes(volume.sizeBytes(), group.unitBytes());
       var reserve = AutoExtendCandidate.MIN_RESERVE;
+      // Without the space for it, a small store is better than none, and the policy has an alert.
+      if (settings().reservesCompleteStore() && !rotation.keepsCompleteStore(policy, volume)) {
+        var complete = SnapshotCowSize.complete(volume.sizeBytes(), group.unitBytes());
+        if (SnapshotAdmissionChecker.checkClassic(complete, usage, reserve)
+            instanceof AdmissionDecision.Refused(var reason, _)) {
+          var missingBytes = complete + reserve.toBytes(usage.sizeBytes()) - usage.freeBytes();
+          var dispensable = rotation.forCompleteStore(volume, missingBytes);
+          if (dispensable.isPresent()) {
+            return new DeleteFirst(VolumeSelection.facts(dispensable.get()), reason);
+          }
+        } else {
+          bytes = complete;
+        }
+      }
       var space = SnapshotAdmissionChecker.checkClassic(bytes, usage, reserve);
       if (space instanceof AdmissionDecision.Refused(var reason, _)) {
         var missingBytes = bytes + reserve.toBytes(usage.sizeBytes()) - usage.freeBytes();

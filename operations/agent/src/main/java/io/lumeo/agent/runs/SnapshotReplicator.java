@@ -321,7 +321,7 @@ public final class SnapshotReplicator {
         if (stop != null) {
           throw new Refused(stop);
         }
-        copyRun().copy(job(snapshot, there), new CopyProgress());
+        copyRun().copy(job(snapshot, there), context.configuration().state(), new CopyProgress());
         attempts.succeeded(volume);
         return true;
       } catch (StorageException failure) {

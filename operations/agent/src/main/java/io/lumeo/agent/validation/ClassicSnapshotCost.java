@@ -2,6 +2,7 @@ package io.lumeo.agent.validation;
 
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.policies.SnapshotCowSize;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
@@ -28,6 +29,19 @@ public record ClassicSnapshotCost(List<String> volumes, int kept) {
     return Optional.of(
         new ClassicSnapshotCost(
             names, Math.min(limit, policy.retention().maxKept(policy.timetable()))));
+  }
+
+  /// Whether a snapshot is classic, and its store has space for all of its origin.
+  public static boolean cannotOverflow(Inventory inventory, Volume snapshot) {
+    var store = snapshot.data();
+    return snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT
+        && store != null
+        && inventory
+            .pool(snapshot.pool())
+            .filter(group ->
+                SnapshotCowSize.isComplete(
+                    store.sizeBytes(), snapshot.sizeBytes(), group.unitBytes()))
+            .isPresent();
   }
 
   /// The volumes of which a policy takes classic snapshots.

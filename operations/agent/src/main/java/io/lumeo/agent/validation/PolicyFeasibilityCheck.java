@@ -18,6 +18,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -189,30 +190,51 @@ final class PolicyFeasibilityCheck {
   }
 
   /// The stores that do not exist yet must fit at their initial size. A policy that is at its
-  /// minimum cannot delete first, so it needs one more.
+  /// minimum cannot delete first, so it needs one more. So does one with a store that cannot
+  /// overflow, of which two exist while that is replaced.
   private void checkSpace(
       Inventory inventory, Pool group, Map<Volume, List<ResolvedPolicy>> classic) {
     var missing = new LinkedHashMap<ResolvedPolicy, List<Volume>>(); // an origin for each store
+    var beyondInitial = new HashMap<ResolvedPolicy, Long>();
     classic.forEach((origin, policies) -> {
       if (origin.pool().equals(group.uuid())) {
         for (var policy : policies) {
-          var stores = Math.max(kept(policy), policy.retention().minimum() + 1);
+          var settings = policy.settings().snapshot();
+          var stores =
+              Math.max(
+                  kept(policy) + (settings.reservesCompleteStore() ? 1 : 0),
+                  policy.retention().minimum() + 1);
           var existing =
               inventory.snapshotsOf(origin.uuid()).stream()
                   .filter(it -> policy.id().equals(VolumeSelection.facts(it).owner()))
                   .filter(it -> !VolumeTags.isHeld(it.tags()))
+                  .toList();
+          var complete =
+              existing.stream()
+                  .filter(it -> ClassicSnapshotCost.cannotOverflow(inventory, it))
                   .count();
-          if (existing < stores) {
+          int missingComplete =
+              settings.reservesCompleteStore() ? Math.clamp(2 - complete, 0, 2) : 0;
+          beyondInitial.merge(
+              policy,
+              missingComplete
+                  * (SnapshotCowSize.complete(origin.sizeBytes(), group.unitBytes())
+                      - settings.initialStoreBytes(origin.sizeBytes(), group.unitBytes())),
+              Long::sum);
+          int count = Math.max(stores - existing.size(), missingComplete);
+          if (count > 0) {
             missing
                 .computeIfAbsent(policy, _ -> new ArrayList<>())
-                .addAll(Collections.nCopies((int) (stores - existing), origin));
+                .addAll(Collections.nCopies(count, origin));
           }
         }
       }
     });
     var needed =
         missing.entrySet().stream()
-            .mapToLong(it -> storeBytes(it.getKey(), it.getValue(), group))
+            .mapToLong(it ->
+                storeBytes(it.getKey(), it.getValue(), group)
+                    + beyondInitial.getOrDefault(it.getKey(), 0L))
             .sum();
     var reserve = AutoExtendCandidate.MIN_RESERVE;
     var available =
@@ -220,11 +242,17 @@ final class PolicyFeasibilityCheck {
     if (needed > available) {
       var policy = missing.lastEntry().getKey();
       var origins = missing.lastEntry().getValue();
-      var left = available - needed + storeBytes(policy, origins, group);
+      var left =
+          available
+              - needed
+              + storeBytes(policy, origins, group)
+              + beyondInitial.getOrDefault(policy, 0L);
       var smaller =
           IntStream.iterate(100, percent -> percent > 0, percent -> percent - 1)
               .filter(percent -> storeBytes(percent, origins, group) <= left)
-              .mapToObj(percent -> "lower snapshot.store (--store %d%% fits), ".formatted(percent))
+              .mapToObj(percent ->
+                  "lower snapshot.store (--store %d%% fits, but a burst of writes can then overflow all of them), "
+                      .formatted(percent))
               .findFirst()
               .orElse("");
       reject(

@@ -185,7 +185,9 @@ class BackupSchedulerTest {
   @Test
   void poolsWithBackupsAreScrubbedWeeklyByDefault() throws Exception {
     configure("0 12 * * *", "");
-    var scrubs = new ScrubScheduler(fixture.on(AgentFixture.host(host)));
+    var scrubs =
+        new ScrubScheduler(
+            fixture.on(AgentFixture.host(host)), _ -> AgentFixture.host(host), () -> {});
     assertThat(scrubs.round(host.contents())).isEqualTo(Instant.MAX);
     pass(1, Duration.ofDays(1));
     assertThat(scrubs.round(host.contents())).isAfter(fixture.time.instant());
@@ -199,10 +201,10 @@ class BackupSchedulerTest {
     scrubs.round(host.contents());
 
     assertThat(fixture.records("pool.scrub").getLast().entry().reason())
-        .contains("2 damaged, 0 repaired");
+        .contains("0 damaged, 2 repaired");
     assertThat(scrubs.round(host.contents())).isAfter(fixture.time.instant());
     pass(1, Duration.ofDays(1));
-    assertThat(sample("lumeo_backup_failed").because()).contains("its data is damaged");
+    assertThat(sample("lumeo_backup_failed").value()).isZero();
   }
 
   @Test

@@ -288,7 +288,7 @@ class ReportSchedulerTest {
             reports:
               - {name: all, schedule: '@daily'}
             """)) {
-      var host = HostFixture.host("db1");
+      var host = HostFixture.host("db1").with(HostFixture.thin("a"));
       for (var age = 1; age <= 3; age++) {
         var at = MonitoringHarness.START.minus(Duration.ofDays(age));
         host.with(

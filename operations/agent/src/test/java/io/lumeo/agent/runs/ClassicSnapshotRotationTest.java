@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A daily policy on a linear volume of 10 GiB, whose stores start at 2 GiB.
+/// A daily policy on a linear volume of 10 GiB, whose stores start at 2 GiB, except for one.
 class ClassicSnapshotRotationTest {
   private static final long GIB = AgentFixture.GIB;
   private static final String GROWTH = "growth: [{name: g, volume: vg0/x}]\n";
@@ -126,6 +126,46 @@ class ClassicSnapshotRotationTest {
     system.apply(system.plan(change), ProgressMonitor.none());
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, 1", "1, 3", "2, 4", "3, 7", "3, 9", "7, 7", "7, 8", "7, 16"})
+  void burstOverAllOfTheOriginLeavesASnapshot(int keep, int days) throws Exception {
+    createGroup(48);
+    assertThat(obstacles("policies:\n" + policy("p", keep, ""))).isEmpty();
+    configure(keep, "", "");
+    days(days);
+
+    system.write(origin, 10 * GIB);
+
+    assertThat(valid()).hasSize(1);
+  }
+
+  @Test
+  void policyIsRefusedWithoutSpaceForAStoreThatCannotOverflow() {
+    createGroup(30);
+
+    assertThat(obstacles("policies:\n" + policy("p", 3, "")))
+        .singleElement()
+        .asString()
+        .contains("more in volume group vg0");
+  }
+
+  @Test
+  void reusedIdFreesNoSpaceAtTheCostOfAnotherVolume() throws Exception {
+    createGroup(28);
+    var keys = "snapshot: {store: 20%, perOrigin: 4}";
+    configure(4, keys, "");
+    days(3);
+    var earlier = valid();
+    system.thickVolume("vg0", "y", 9 * GIB);
+
+    configuration =
+        fixture.configure("policies:\n" + policy("p", 4, keys).replace("name: x", "name: y"));
+    days(3);
+
+    assertThat(earlier).hasSizeGreaterThan(2);
+    assertThat(valid()).containsAll(earlier);
+  }
+
   @Test
   void trashNeitherBlocksRunsNorAccumulates() throws Exception {
     configure(2, "snapshot: {perOrigin: 2}", "trash: {classic: 30d}\n");
@@ -206,7 +246,7 @@ class ClassicSnapshotRotationTest {
 
   @Test
   void storeGrowsWithoutARuleUntilItHoldsItsWholeOrigin() throws Exception {
-    configure(7, "", "");
+    configure(7, "snapshot: {store: 20%}", "");
     days(1);
     system.write(origin, 3 * GIB / 2);
     grow();
@@ -224,7 +264,7 @@ class ClassicSnapshotRotationTest {
 
   @Test
   void burstExtendsAStoreOnlyIfItIsAboutToFillIt() throws Exception {
-    configure(7, "", "");
+    configure(7, "snapshot: {store: 20%}", "");
     days(1);
     system.write(origin, 3 * GIB / 4);
     growDuringBurst(Duration.ofMinutes(10));

@@ -85,7 +85,7 @@ class SnapshotCopyRunTest {
   }
 
   private SnapshotCopyResult copy(Volume snapshot) throws IOException {
-    return run().copy(job(snapshot), ProgressMonitor.none());
+    return run().copy(job(snapshot), directory, ProgressMonitor.none());
   }
 
   @Test
@@ -139,7 +139,7 @@ class SnapshotCopyRunTest {
     var job = job(monday);
     assertThat(SnapshotCopyRun.summarize(run().dryRun(job)).text())
         .contains("the copy already exists");
-    var again = run().copy(job, ProgressMonitor.none());
+    var again = run().copy(job, directory, ProgressMonitor.none());
     assertThat(again.volume()).isEqualTo(first.volume());
     assertThat(SnapshotCopyRun.summarize(job, again))
         .isEqualTo("unchanged: already on backup as vg1/home@alpha.monday");
@@ -152,7 +152,8 @@ class SnapshotCopyRunTest {
     copy(monday);
     var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();
     var home = job(AgentFixture.host(backup), copy, AgentFixture.host(alpha));
-    assertThat(run().copy(home, ProgressMonitor.none()).volume()).isEqualTo(monday.uuid());
+    assertThat(run().copy(home, directory, ProgressMonitor.none()).volume())
+        .isEqualTo(monday.uuid());
     assertThat(copy.tags()).contains("lumeo.from=alpha:vg0/home");
   }
 
@@ -173,7 +174,7 @@ class SnapshotCopyRunTest {
             return isHalf;
           }
         };
-    assertThatThrownBy(() -> run().copy(job(monday), stopped))
+    assertThatThrownBy(() -> run().copy(job(monday), directory, stopped))
         .isInstanceOf(StorageException.Cancelled.class)
         .hasMessageContaining("the next attempt resumes");
     assertThat(fixture.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
@@ -188,7 +189,7 @@ class SnapshotCopyRunTest {
     alpha.overwrite(home, new VolumeRange(0, 21 * MIB));
     var large = job(snapshot("large"));
     assertThatThrownBy(() -> run().dryRun(large)).hasMessageContaining("1 MiB more is needed");
-    assertThatThrownBy(() -> run().copy(large, ProgressMonitor.none()))
+    assertThatThrownBy(() -> run().copy(large, directory, ProgressMonitor.none()))
         .isInstanceOf(StorageException.OutOfSpace.class);
     var monday = snapshot("monday");
     assertThatThrownBy(() -> job(AgentFixture.host(alpha), monday, AgentFixture.host(alpha)))
@@ -200,7 +201,7 @@ class SnapshotCopyRunTest {
     assertThatThrownBy(() -> run().dryRun(throughHelper))
         .hasMessageContaining("cannot read the volumes of backup")
         .hasMessageContaining("run the command as root, or connect by ssh");
-    assertThatThrownBy(() -> run().copy(throughHelper, ProgressMonitor.none()))
+    assertThatThrownBy(() -> run().copy(throughHelper, directory, ProgressMonitor.none()))
         .isInstanceOf(StorageException.Refused.class);
     assertThat(fixture.results("snapshot.copy"))
         .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);

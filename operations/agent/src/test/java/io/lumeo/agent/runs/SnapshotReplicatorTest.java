@@ -13,6 +13,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Volume;
@@ -157,6 +158,29 @@ class SnapshotReplicatorTest {
         .filter(volume -> volume.tags().contains(HELD))
         .map(Volume::name)
         .toList();
+  }
+
+  @Test
+  void aReusedIdLeavesTheCopiesOfOtherVolumes() throws Exception {
+    protect();
+    for (int day = 0; day < 3; day++) {
+      nextDay();
+      copy();
+    }
+    var keepOne =
+        COPIES.replace("daily: 5, weekly: 0, monthly: 3", "daily: 1, weekly: 0, monthly: 0");
+
+    configure(POLICY.replace("h*", "mail") + keepOne);
+    assertThat(expiredCopies()).isEmpty();
+    configure(POLICY + keepOne);
+    assertThat(expiredCopies()).isNotEmpty();
+  }
+
+  private List<RetentionCandidate> expiredCopies() throws StorageException {
+    var policy = ResolvedPolicy.of(configuration.policiesOn("backup").getLast(), configuration);
+    return RetentionRun.plan(
+            policy, backup.inventory(), Set.of(), fixture.time.instant(), Duration.ZERO)
+        .deletions();
   }
 
   @Test

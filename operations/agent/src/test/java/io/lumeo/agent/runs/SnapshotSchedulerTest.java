@@ -503,13 +503,15 @@ class SnapshotSchedulerTest {
 
   /// After a volume is renamed, for example, the policy's retention still applies to its snapshots.
   @Test
-  void retentionAppliesEvenIfPolicySelectsNothing() throws Exception {
+  void reusedIdLeavesTheSnapshotsOfOtherVolumes() throws Exception {
+    var pool = system.inventory().volume(home).orElseThrow().pool();
+    system.apply(
+        system.plan(new Change.CreateVolume(pool, "old", GIB, new TreeSet<>())),
+        ProgressMonitor.none());
+    var old = new VolumeNameResolver(system.inventory()).volume("old").uuid();
     var protection = protection();
-    protection.round(nightly());
-    for (var day = 2; day <= 4; day++) {
-      at("2026-03-0%dT01:00:00Z".formatted(day));
-      protection.round(nightly());
-    }
+    runNightly(
+        protection, policies("  - {id: nightly, volumes: [{name: old}], schedule: 0 1 * * *}"), 4);
     assertThat(fixture.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(1);
     assertThat(names()).hasSize(3);
 
@@ -529,10 +531,16 @@ class SnapshotSchedulerTest {
     protection.round(renamed);
     protection.round(renamed);
 
-    assertThat(names())
-        .containsExactly("home-nightly-20260303T010000Z", "home-nightly-20260304T010000Z");
+    assertThat(names()).hasSize(3);
     assertThat(fixture.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(0);
-    assertThat(fixture.results("snapshot.delete")).containsExactly(AuditResult.DONE);
+
+    system.apply(system.plan(new Change.Trash(old, Duration.ofDays(1))), ProgressMonitor.none());
+    protection().round(renamed);
+    assertThat(names()).as("of a volume in the trash").hasSize(3);
+
+    system.apply(system.plan(new Change.Delete(old)), ProgressMonitor.none());
+    protection().round(renamed);
+    assertThat(names()).as("of a deleted volume").hasSize(3);
   }
 
   @Test
@@ -1214,11 +1222,11 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aStoreStartsAtAFifthOfItsOriginUnlessItIsConfigured() throws Exception {
+  void theFirstStoreHoldsItsWholeOriginUnlessItIsConfigured() throws Exception {
     system.thickVolume("vg0", "raw", 10 * GIB);
 
     assertThat(((SnapshotCreationDecision.Create) choice("kind: auto", "raw", "")).change().store())
-        .isEqualTo(new Change.StoreSize.Bytes(2 * GIB));
+        .isEqualTo(new Change.StoreSize.Bytes(10 * GIB + (44L << 20)));
     assertThat(((SnapshotCreationDecision.Create) choice("store: 10%", "raw", "")).change().store())
         .isEqualTo(new Change.StoreSize.Bytes(GIB));
     assertThat(((SnapshotCreationDecision.Create) choice("store: 10%", "raw", "")).reason())

@@ -43,8 +43,8 @@ class PrometheusMetricsPageTest {
         """
         # Metrics of the agent
 
-        What `/metrics` of the agent says, in Prometheus' text format, at `127.0.0.1:9846` unless `metrics.port` of the
-        configuration is another; on the loopback address only. The values are collected at each poll; fetching
+        What `/metrics` of the agent says, in Prometheus' text format, with a token on the server's port, or to every local user
+        on the loopback port that `metrics.port` of the configuration opens. The values are collected at each poll; fetching
         them makes nobody look at storage, and `lumeo_scrape_age_seconds` says how old they are. Alert rules for them are
         in [prometheus/lumeo.rules.yaml](../prometheus/lumeo.rules.yaml), dashboards in `grafana`.
 

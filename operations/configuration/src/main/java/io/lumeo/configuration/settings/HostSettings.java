@@ -25,6 +25,11 @@ import java.util.TreeMap;
 public record HostSettings(String name, Location location) {
   public static final ConfigValueType<HostSettings> SHAPE = kinds();
 
+  /// Returns the settings of the pool in a directory.
+  public static HostSettings ofDirectory(String name, Path directory) {
+    return new HostSettings(name, new LumeoPool(directory));
+  }
+
   /// Returns the plug-in systems that [this host is configured
   /// for][StorageDriver#isConfiguredLocally].
   public static List<HostSettings> detectLocal() {

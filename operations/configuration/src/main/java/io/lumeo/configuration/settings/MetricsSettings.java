@@ -10,6 +10,6 @@ public record MetricsSettings(int port) {
           .withDefault(
               "port",
               ConfigScalarTypes.integer(0, 65_535),
-              "9846",
-              "the port on the loopback address; 0 disables the endpoint");
+              "0",
+              "a port on the loopback address, such as 9846, at which every local user can read the metrics and the names in them; 0 for none");
 }

@@ -4,22 +4,16 @@ import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
 import java.time.ZoneId;
 
-/// The settings for comparing pools with the checksums in their backups.
+/// The settings for scheduled scrubs.
 ///
 /// @param readLimit in bytes per second
 public record ScrubSettings(boolean enabled, String schedule, ZoneId zone, long readLimit) {
   public static final ConfigSection<ScrubSettings> SECTION =
       ConfigSection.of(
-              ScrubSettings.class,
-              "scrub",
-              "Comparisons of pools with the checksums in their backups")
+              ScrubSettings.class, "scrub", "Scrubs, which verify and repair the data of pools")
           .withDefault(
               "enabled", ConfigScalarTypes.BOOLEAN, "true", "whether to scrub on the schedule")
-          .withDefault(
-              "schedule",
-              ConfigScalarTypes.SCHEDULE,
-              "H H * * H",
-              "when to scrub the pools that have backups")
+          .withDefault("schedule", ConfigScalarTypes.SCHEDULE, "H H * * H", "when to scrub")
           .withDefault("zone", ConfigScalarTypes.ZONE, "UTC", "the time zone of the schedule")
           .withDefault(
               "readLimit",

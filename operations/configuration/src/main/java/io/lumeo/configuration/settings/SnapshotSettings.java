@@ -32,7 +32,7 @@ public record SnapshotSettings(
           .optional(
               "store",
               ConfigScalarTypes.AMOUNT,
-              "the initial size of a classic snapshot's copy-on-write space, which grows as it fills (default: 20% of its origin)")
+              "the initial size of a classic snapshot's copy-on-write space, which grows as it fills (default: 20% of its origin, and enough for all of it in one snapshot)")
           .optional(
               "storeMaximum",
               ConfigScalarTypes.AMOUNT,
@@ -80,6 +80,12 @@ public record SnapshotSettings(
         store.orElse(new SizeOrPercent.Percent(SnapshotCowSize.DEFAULT_PERCENT)),
         storeMaximum.orElse(null),
         unitBytes);
+  }
+
+  /// Whether one classic snapshot of each volume gets a store that cannot overflow. A user who
+  /// chooses the size of the stores decides that too.
+  public boolean reservesCompleteStore() {
+    return store.isEmpty() && storeMaximum.isEmpty();
   }
 
   private static void checkStore(ConfigValues values) {

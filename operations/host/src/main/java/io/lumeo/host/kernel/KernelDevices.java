@@ -10,8 +10,9 @@ import java.util.function.Predicate;
 
 /// The kernel's NBD, loop and dm-crypt devices. Thread-safe.
 public interface KernelDevices {
-  /// How long requests wait for a server before they fail.
-  int RECONNECT_SECONDS = 600;
+  /// How long requests wait for a server: until the attachment is forced off, like a hard NFS
+  /// mount. Neither the kernel nor QEMU has a value for that, so this is 68 years.
+  int RECONNECT_SECONDS = Integer.MAX_VALUE;
 
   /// The kernel's reports of NBD devices that have lost their connections. Not thread-safe.
   interface LinkMonitor extends Closeable {

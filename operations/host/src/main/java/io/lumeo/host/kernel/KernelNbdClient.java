@@ -129,6 +129,7 @@ final class KernelNbdClient {
         family,
         CMD_RECONFIGURE,
         index(device),
+        number(ATTR_DEAD_CONN_TIMEOUT, KernelDevices.RECONNECT_SECONDS),
         text(ATTR_BACKEND_IDENTIFIER, name),
         sockets(connection));
   }

@@ -17,6 +17,7 @@ import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.time.Duration;
@@ -49,7 +50,9 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
             .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin())));
     inventory.pools().forEach(this::checkSnapshotAdmission);
     inventory.pools().forEach(this::checkDamage);
+    inventory.pools().forEach(this::checkChecksums);
     inventory.pools().forEach(this::checkIoErrors);
+    checkFreezes();
     NbdCertificateCheck.ofClients(inventory).forEach(problems::add);
     for (var volume : inventory.volumes()) {
       if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
@@ -97,7 +100,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
         pool.supports(StorageCapability.REPAIR_DATA)
             ? RemedyAction.REPAIR_POOL_DATA
                 .of(name)
-                .withInstruction("Repair the data from the backups: {command}")
+                .withInstruction("Repair the data from a backup or copy: {command}")
             : RemedyAction.SCRUB_POOL
                 .of(name)
                 .withInstruction(
@@ -118,6 +121,63 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
                         ? "; and %d more".formatted(damaged.size() - MAX_NAMES)
                         : "")),
         List.of(advisor.targeted(remedy), manual("Check the disk under the pool.")));
+  }
+
+  /// The next snapshot that is frozen resolves the problem.
+  private void checkFreezes() {
+    var inventory = advisor.inventory();
+    inventory.volumes().stream()
+        .filter(one -> one.isSnapshot() && one.tags().contains(VolumeTags.FREEZE_FAILED))
+        .flatMap(snapshot -> inventory.volume(String.valueOf(snapshot.origin())).stream())
+        .distinct()
+        .filter(volume -> !VolumeTags.isInTrash(volume.tags()))
+        .forEach(this::checkLastFreeze);
+  }
+
+  private void checkLastFreeze(Volume volume) {
+    var snapshots =
+        advisor.inventory().snapshotsOf(volume.uuid()).stream()
+            .filter(one -> !VolumeTags.isInTrash(one.tags()))
+            .toList();
+    Timeline.ofSnapshots(snapshots).oldestFirst().reversed().stream()
+        .findFirst()
+        .filter(last -> last.tags().contains(VolumeTags.FREEZE_FAILED))
+        .ifPresent(last ->
+            problems.add(
+                ProblemCode.SNAPSHOT_FREEZE_FAILED,
+                volume,
+                "%s could not be frozen for its latest snapshot %s"
+                    .formatted(name(volume), last.name()),
+                List.of(
+                    manual(
+                        "Check that the host that has mounted it is up and runs the root helper, then take another snapshot."))));
+  }
+
+  private void checkChecksums(Pool pool) {
+    var checksums = pool.checksums();
+    if (checksums == null || pool.data().usedBytes() == 0) {
+      return;
+    }
+    var scrub =
+        RemedyAction.SCRUB_POOL
+            .of(advisor.inventory().nameOf(pool))
+            .withInstruction("Without a server, compute them with: {command}");
+    switch (checksums.state()) {
+      case UNAVAILABLE ->
+          problems.add(
+              ProblemCode.POOL_CHECKSUMS_MISSING,
+              pool,
+              "its checksum file could not be written",
+              List.of(manual("Free space on its disk, and start it again without --read-only.")));
+      case BUILDING ->
+          problems.add(
+              ProblemCode.POOL_CHECKSUMS_MISSING,
+              pool,
+              "checksums have been computed for %d%% of its data"
+                  .formatted(checksums.builtPercent()),
+              List.of(advisor.targeted(scrub)));
+      case UNCONFIRMED, COMPLETE -> {}
+    }
   }
 
   private void checkIoErrors(Pool pool) {

@@ -95,6 +95,7 @@ public record BackupAccessService(
   void withBackup(String name, Function<VolumeBackup, ImageAction> actions) throws IOException {
     try (var session = options.open(context, "")) {
       var backup = BackupService.select(context, session, session.list(), name);
+      VolumeRestore.caveats(backup).forEach(context::warn);
       var action = actions.apply(backup);
       var image = BackupImage.open(session.repository(), backup, ProgressMonitor.none());
       try (var cache = FileDevice.createTemporary(cacheBytes);

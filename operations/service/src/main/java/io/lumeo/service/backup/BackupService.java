@@ -126,8 +126,8 @@ public record BackupService(ServiceContext context) {
     }
   }
 
-  /// Accepts the repository that is now at an address, although earlier backups went to another.
-  /// Returns the address.
+  /// Accepts the repository that is now at an address, although earlier backups went to another, or
+  /// it is that of the installation from which this one was copied. Returns the address.
   public String trust(RepositoryOptions options) throws IOException {
     try (var session = options.open(context, "")) {
       if (!session.catalog().read().destinations().containsKey(session.store().name())) {
@@ -136,6 +136,7 @@ public record BackupService(ServiceContext context) {
                 .formatted(session.store().name()));
       }
       session.trust();
+      session.catalog().takeOver(session.store().name());
       return session.store().name();
     }
   }
@@ -248,7 +249,9 @@ public record BackupService(ServiceContext context) {
     try (var session = options.open(context, "")) {
       var listing = session.list();
       var chosen = find(session, listing, names);
-      var pending = session.catalog().read().pending();
+      var catalog = session.catalog().read();
+      catalog.checkWritable(session.store().name());
+      var pending = catalog.pending();
       for (var backup : listing.filter(one -> chosen.containsKey(one.resticId())).backups()) {
         pending.checkVolume(backup.history());
       }
@@ -408,8 +411,8 @@ public record BackupService(ServiceContext context) {
     var id = session.id();
     var good =
         listing.backups().stream()
-            .map(VolumeBackup::id)
             .filter(backup -> !catalog.isDamaged(backup))
+            .map(VolumeBackup::id)
             .collect(Collectors.toSet());
     var systems =
         catalog.lastBackups().stream()

@@ -279,9 +279,10 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
                             .orElse("check the free space"))));
       }
       Files.move(copy, result);
-      if (Files.size(output) > 0) {
-        context.warn("restored " + UntrustedFileCopy.DROPPED);
-      }
+      UntrustedFileCopy.describeDropped(
+              new String(Files.readAllBytes(output), StandardCharsets.UTF_8),
+              String.valueOf(result.getFileName()))
+          .ifPresent(dropped -> context.warn("restored " + dropped));
       tools.runChecked("coreutils", List.of("sync", "--file-system", staging.toString()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -479,6 +479,9 @@ final class MachineRecovery {
               .applier();
       session.useCatalog(catalog);
       session.trust();
+      if (options.adopt()) {
+        catalog.takeOver(session.store().name());
+      }
       new LastBackupRecorder(host, applier).update(session, listing);
     }
   }

@@ -205,6 +205,17 @@ record RecoveryPlan(
         .map(PlannedVolume::backup)
         .filter(VolumeBackup::salvaged)
         .forEach(backup -> lines.add("some data: " + VolumeRestore.describeSalvage(backup)));
+    volumes.stream()
+        .map(PlannedVolume::backup)
+        .filter(VolumeBackup::hasWrongData)
+        .forEach(backup ->
+            lines.add(
+                "%s, which was made from damaged data; --at selects earlier backups"
+                    .formatted(backup.name())));
+    addNames(
+        lines,
+        "what was not synced before the crash-consistent snapshots of",
+        volume -> volume.backup().crashConsistent());
     addNames(lines, "UUIDs, by which Kubernetes knows volumes, of", volume -> !volume.keepsUuid);
     addNames(lines, "the backup history of", volume -> !volume.replacesOriginal);
     for (var property : PropertyTable.of(Property.Scope.VOLUME)) {

@@ -2,6 +2,7 @@ package io.lumeo.service.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.copies.SalvagedSnapshotView;
+import io.lumeo.copies.VerifiedSnapshotView;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
@@ -11,6 +12,7 @@ import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Runs a copy or a backup, and salvages the snapshot if it turns out to be damaged. An intact one
@@ -39,17 +41,30 @@ record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
         throw failure;
       }
       context.warn("salvaging after this error: " + failure.problem().detail());
-      var view = new SalvagedSnapshotView(source.host().system(), snapshot);
-      var result =
-          transfer.of(
-              new ResolvedSnapshot(
-                  source.host().with(view),
-                  source.configuration(),
-                  new VolumeNameResolver(view.inventory()),
-                  view.snapshot(),
-                  source.name()));
-      return new SalvageTransfer<>(result, view.damage());
+      var wrong = new ArrayList<VolumeRange>();
+      var salvaged =
+          VerifiedSnapshotView.salvage(
+              source.host().system(),
+              source.names().inventory(),
+              snapshot,
+              context.stateDirectory(source.system()),
+              wrong::addAll,
+              system -> salvage(source, new SalvagedSnapshotView(system, snapshot), transfer));
+      return new SalvageTransfer<>(salvaged.result, VolumeRange.union(salvaged.damage, wrong));
     }
+  }
+
+  private static <T> SalvageTransfer<T> salvage(
+      ResolvedSnapshot source, SalvagedSnapshotView view, Transfer<T> transfer) throws IOException {
+    var result =
+        transfer.of(
+            new ResolvedSnapshot(
+                source.host().with(view),
+                source.configuration(),
+                new VolumeNameResolver(view.inventory()),
+                view.snapshot(),
+                source.name()));
+    return new SalvageTransfer<>(result, view.damage());
   }
 
   /// One row for each damaged range.

@@ -1,11 +1,14 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.backup.ScrubRun;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.configuration.settings.ScrubSettings;
+import io.lumeo.copies.BlockChecksums;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.PoolScrubber;
 import io.lumeo.copies.backup.ScrubMode;
@@ -16,15 +19,17 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The entry point for scrubs, which compare a pool with the checksums in its backups.
+/// The entry point for scrubs, which find and repair damaged data.
 public record ScrubService(ServiceContext context) {
   /// How to scrub.
   ///
@@ -87,9 +92,39 @@ public record ScrubService(ServiceContext context) {
                   spec)
               : resolve(spec.repositories(), address.system());
       context.requester().setAudited(true);
-      return run.scrub(pool, repositories, spec.mode(), readLimit, progress);
+      var sources =
+          new ScrubRun.Sources(
+              repositories,
+              !spec.repositories().isEmpty(),
+              configuration.map(Configuration::hosts).orElse(List.of()),
+              other -> open(configuration, other));
+      var report =
+          run.scrub(pool, sources, PoolScrubber.Scope.FULL, spec.mode(), readLimit, progress);
+      if (spec.mode() == ScrubMode.ACCEPT && !context.dryRun()) {
+        forgetAccepted(host.system(), context.stateDirectory(address.system()), report);
+      }
+      return report;
     } finally {
       context.refresh(host.name());
+    }
+  }
+
+  private ManagedHost open(Optional<Configuration> configuration, HostSettings other)
+      throws IOException {
+    return configuration.isPresent() && configuration.get().hosts().contains(other)
+        ? context.open(configuration.get(), other)
+        : context.open(other.location().displayAddress()).host();
+  }
+
+  /// Otherwise the next backup from LVM would find the accepted data damaged again.
+  private static void forgetAccepted(StorageSystem system, Path state, ScrubReport report)
+      throws IOException {
+    var inventory = system.basicInventory();
+    for (var affected : report.affected()) {
+      var volume = inventory.volume(affected.uuid());
+      if (volume.isPresent()) {
+        BlockChecksums.forget(state, system, volume.get(), affected.damaged());
+      }
     }
   }
 

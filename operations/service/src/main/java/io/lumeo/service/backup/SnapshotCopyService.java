@@ -14,11 +14,11 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.Timeline;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -54,8 +54,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var state = context.stateDirectory(found.names().system());
     var catalog = new BackupCatalog(state, context::warn);
     var directory =
-        StorageAddress.directoryOf(destination.system())
-            .map(path -> "pool " + path.toAbsolutePath().normalize());
+        StorageAddress.directoryOf(destination.system()).map(BackupCatalog::poolAddress);
     if (destination.needsPool()) {
       if (catalog.read().destinations().containsKey(directory.orElseThrow())) {
         throw new StorageException.NotFound(
@@ -95,7 +94,9 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
                 salvage,
                 snapshot ->
                     transfer(
-                        run(workspace), job(snapshot, target, holder, name), snapshot.snapshot()));
+                        run(workspace),
+                        job(snapshot, target, holder, name),
+                        context.stateDirectory(snapshot.system())));
         var copied = transfer.result();
         results.add(source.done(SnapshotCopyRun.summarize(job, copied)));
         results.addAll(transfer.damageResults(source));
@@ -146,9 +147,9 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     return new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
   }
 
-  private SnapshotCopyResult transfer(SnapshotCopyRun run, SnapshotCopyRun.Job job, Volume snapshot)
+  private SnapshotCopyResult transfer(SnapshotCopyRun run, SnapshotCopyRun.Job job, Path state)
       throws IOException {
-    var key = snapshot.origin() + " " + job.to().pool().uuid();
+    var key = job.snapshot().origin() + " " + job.to().pool().uuid();
     if (!running.add(key)) {
       throw new StorageException.Busy(
           "another snapshot of this volume is being copied to %s; wait for that copy to finish"
@@ -156,7 +157,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       context.requester().setAudited(true);
-      return run.copy(job, progress);
+      return run.copy(job, state, progress);
     } finally {
       running.remove(key);
       context.refresh(job.from().name());

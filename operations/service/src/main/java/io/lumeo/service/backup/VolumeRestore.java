@@ -46,9 +46,7 @@ record VolumeRestore(
     boolean salvage) {
   /// See [BackupService#restore].
   BackupService.RestoreReport run(VolumeBackup backup, @Nullable String volume) throws IOException {
-    if (backup.salvaged()) {
-      context.warn(describeSalvage(backup));
-    }
+    caveats(backup).forEach(context::warn);
     var download = "download up to " + HumanFormat.bytes(backup.dataBytes());
     if (destination.needsPool() && context.dryRun()) {
       return new BackupService.RestoreReport(
@@ -141,8 +139,26 @@ record VolumeRestore(
     }
   }
 
+  /// What the user of a backup must know about its content.
+  static List<String> caveats(VolumeBackup backup) {
+    var caveats = new ArrayList<String>();
+    if (backup.salvaged()) {
+      caveats.add(describeSalvage(backup));
+    }
+    if (backup.crashConsistent()) {
+      caveats.add(
+          "backup %s is only crash-consistent: its volume was not frozen for the snapshot"
+              .formatted(backup.name()));
+    }
+    var damage = backup.damage();
+    if (damage != null) {
+      caveats.add("backup %s %s".formatted(backup.name(), damage.describe()));
+    }
+    return caveats;
+  }
+
   static String describeSalvage(VolumeBackup backup) {
-    return "backup %s was salvaged from a damaged pool, and has zeroes where that was unreadable"
+    return "backup %s was salvaged from a damaged pool, and has zeroes or wrong data where that was damaged"
         .formatted(backup.name());
   }
 

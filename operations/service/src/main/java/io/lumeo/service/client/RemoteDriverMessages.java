@@ -68,6 +68,17 @@ public final class RemoteDriverMessages {
   /// The result of [io.lumeo.storage.ScrubAccess#checksums].
   public record ChecksumList(List<String> checksums) {}
 
+  /// The arguments of [io.lumeo.storage.ScrubAccess#verify].
+  public record VerifyRequest(long offset, long maxBytes) {
+    private static final long MAX_BYTES = 1 << 30;
+
+    public VerifyRequest {
+      if (maxBytes > MAX_BYTES) {
+        throw new IllegalArgumentException("one step verifies at most 1 GiB");
+      }
+    }
+  }
+
   /// The result of [io.lumeo.storage.ScrubAccess#repair].
   public record DataRepairResult(boolean repaired) {}
 

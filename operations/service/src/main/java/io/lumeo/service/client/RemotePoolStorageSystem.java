@@ -26,12 +26,14 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
+import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -327,6 +329,21 @@ record RemotePoolStorageSystem(
             "compute checksums",
             ProgressMonitor.none())
         .checksums();
+  }
+
+  @Override
+  public VerifiedStep verify(String pool, long offset, long maxBytes) throws StorageException {
+    return server.postWithProgress(
+        volumePath(pool, "verify"),
+        new RemoteDriverMessages.VerifyRequest(offset, maxBytes),
+        VerifiedStep.class,
+        "verify checksums",
+        ProgressMonitor.none());
+  }
+
+  @Override
+  public void confirmChecksums(String pool) throws StorageException {
+    var _ = server.post(volumePath(pool, "confirm"), Map.of(), ChecksumStatus.class);
   }
 
   @Override

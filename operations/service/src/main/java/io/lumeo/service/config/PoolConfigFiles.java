@@ -123,8 +123,8 @@ public final class PoolConfigFiles {
     }
   }
 
-  /// Creates the state directory and configuration in a pool's directory if they are missing. The
-  /// file is written atomically.
+  /// Creates the state directory and configuration in a pool's directory if they are missing, and
+  /// hides the configuration from other users. The file is written atomically.
   ///
   /// @param pool absolute
   /// @throws StorageException.Denied if another user could have written them
@@ -133,12 +133,16 @@ public final class PoolConfigFiles {
       directory.createDirectory(STATE, "rwx------");
       if (directory.isShared()) {
         directory.createDirectory(
-            INCLUDE_DIRECTORY, "rwxr-xr-x"); // otherwise another user could create it later
+            INCLUDE_DIRECTORY, "rwx------"); // otherwise another user could create it later
       }
       requireOwn(directory);
       if (!directory.exists(FILE) || directory.check(FILE).size() == 0) {
         directory.write(
-            FILE, initialText(pool).getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
+            FILE, initialText(pool).getBytes(StandardCharsets.UTF_8), TrustedDirectory.PRIVATE);
+      }
+      if (directory.ownerUid() == TrustedDirectory.CALLER_UID && Files.isWritable(pool)) {
+        directory.makePrivate(FILE); // policies name volumes
+        directory.makePrivate(INCLUDE_DIRECTORY);
       }
     }
   }
@@ -384,10 +388,6 @@ public final class PoolConfigFiles {
     #    volumes: [{name: "*"}]
     #    schedule: "@hourly"
     #    retention: {hourly: 24, daily: 7, weekly: 0, monthly: 0}
-
-    # The server exposes metrics at /metrics, so no separate port is needed.
-    metrics:
-      port: 0
     """
         .formatted(
             RemedyAction.CHECK_CONFIG.of(file).command(),

@@ -30,10 +30,11 @@ public record InventoryService(ServiceContext context) {
   /// The rows of a list.
   ///
   /// @param hasPool false if all systems were listed and none has a pool
-  public record InventoryListing<T>(List<T> rows, boolean hasPool) {
+  /// @param hasFaults whether a warning has named a system, mount or component that fails
+  public record InventoryListing<T>(List<T> rows, boolean hasPool, boolean hasFaults) {
 
     public <R> InventoryListing<R> map(Function<T, R> mapper) {
-      return new InventoryListing<>(rows.stream().map(mapper).toList(), hasPool);
+      return new InventoryListing<>(rows.stream().map(mapper).toList(), hasPool, hasFaults);
     }
   }
 
@@ -56,10 +57,11 @@ public record InventoryService(ServiceContext context) {
   /// Lists pools. It first warns about failing mounts and server components, because pools may not
   /// answer.
   public InventoryListing<ListedPool> pools(@Nullable StorageAddress address) throws IOException {
+    var faults = new ArrayList<String>();
     for (var problem :
         context.observer().attachmentProblems(address == null ? "" : address.system())) {
       if (problem.code() != ProblemCode.LVM_SCANS_VOLUMES) {
-        context.warn(
+        faults.add(
             "%s; run '%s'"
                 .formatted(problem.detail(), context.command(RemedyAction.DIAGNOSE.of())));
       }
@@ -67,17 +69,21 @@ public record InventoryService(ServiceContext context) {
     context
         .observer()
         .serverFaults(address == null ? "" : address.system())
-        .forEach(fault -> context.warn(ComponentSupervisor.describe(fault)));
+        .forEach(fault -> faults.add(ComponentSupervisor.describe(fault)));
+    faults.forEach(context::warn);
     var path = address == null ? "" : address.path();
-    return list(
-        address,
-        InventoryScope.POOLS,
-        (target, names) -> {
-          var pools = path.isEmpty() ? names.inventory().pools() : List.of(names.pool(path));
-          return pools.stream()
-              .map(pool -> new ListedPool(names, pool, target.usageLevel(pool)))
-              .toList();
-        });
+    var listing =
+        list(
+            address,
+            InventoryScope.POOLS,
+            (target, names) -> {
+              var pools = path.isEmpty() ? names.inventory().pools() : List.of(names.pool(path));
+              return pools.stream()
+                  .map(pool -> new ListedPool(names, pool, target.usageLevel(pool)))
+                  .toList();
+            });
+    return new InventoryListing<>(
+        listing.rows(), listing.hasPool(), listing.hasFaults() || !faults.isEmpty());
   }
 
   /// The properties of a pool as JSON values, including those that only its driver has.
@@ -160,7 +166,7 @@ public record InventoryService(ServiceContext context) {
     if (address != null) {
       var target = context.observer().locate(address.system());
       boolean isEmpty = address.path().isEmpty() && !target.hasInventory();
-      return new InventoryListing<>(isEmpty ? List.of() : read(target, scope, query), true);
+      return new InventoryListing<>(isEmpty ? List.of() : read(target, scope, query), true, false);
     }
     var targets = context.observer().all().stream().filter(ObservedSystem::hasInventory).toList();
     var rows = new ArrayList<T>();
@@ -187,6 +193,6 @@ public record InventoryService(ServiceContext context) {
       }
       throw (IOException) first.getValue();
     }
-    return new InventoryListing<>(rows, hasPool.get());
+    return new InventoryListing<>(rows, hasPool.get(), !skipped.isEmpty());
   }
 }

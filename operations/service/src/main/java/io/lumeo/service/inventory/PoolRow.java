@@ -41,6 +41,12 @@ public record PoolRow(
     PoolSpace space,
     long provisionedBytes) {
 
+  /// Returns whether its system reports a problem, or it is critically full.
+  public boolean needsAction() {
+    return (state != HealthStatus.State.OK && state != HealthStatus.State.UNKNOWN)
+        || status.equals("critical");
+  }
+
   /// @param usageLevel as [io.lumeo.service.ObservedSystem#usageLevel]
   static PoolRow of(VolumeNameResolver names, Pool pool, @Nullable String usageLevel) {
     var contents = names.inventory().contents(pool);

@@ -35,9 +35,12 @@ public record VolumeExport(
     @OmitIfNull @Nullable String secret) {
   private static final String SOCKET = "socket=";
 
-  /// How long a guest's requests wait for a server to return. Without it they fail at once. The
-  /// console's `driveOf` writes the same `-drive`.
-  private static final int RECONNECT_SECONDS = 600;
+  /// How long a guest's requests wait for a server to return, instead of failing. QEMU has no value
+  /// for forever. The console's `driveOf` writes the same `-drive`.
+  private static final int RECONNECT_SECONDS = Integer.MAX_VALUE;
+
+  /// How long they wait before libvirt pauses the guest.
+  private static final int SECONDS_BEFORE_PAUSE = 600;
 
   /// @param options with which the system was located
   /// @throws StorageException.Unavailable if no client can reach the volume now
@@ -200,7 +203,7 @@ public record VolumeExport(
             xml(uri.getPath().substring(1)),
             uri.getScheme().startsWith("nbds") ? " tls='yes'" : "",
             host,
-            isNbd(uri.getScheme()) ? "  <reconnect delay='" + RECONNECT_SECONDS + "'/>\n" : "");
+            isNbd(uri.getScheme()) ? "  <reconnect delay='" + SECONDS_BEFORE_PAUSE + "'/>\n" : "");
   }
 
   private static String xml(String text) {

@@ -84,7 +84,7 @@ public final class VolumeLister {
       var rows =
           systems.rows().stream()
               .flatMap(one -> rows(one.names(), inListOrder(one.volumes()), one.counts()).stream());
-      return new InventoryListing<>(rows.toList(), systems.hasPool());
+      return new InventoryListing<>(rows.toList(), systems.hasPool(), systems.hasFaults());
     }
   }
 

@@ -222,6 +222,7 @@ public final class PoolDirectoryMove implements Closeable {
             pool.metadata(),
             pool.data(),
             pool.catalog(),
+            pool.checksums(),
             pool.errorLog(),
             pool.mappingLog(),
             directory.resolve(PoolMoveRecord.FILE),

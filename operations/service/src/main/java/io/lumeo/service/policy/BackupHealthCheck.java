@@ -129,6 +129,8 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
                     settings, false, context.secrets(), catalog, context.time())) {
               var check = new RepositoryRiskCheck(host.system(), isLocal, inventory, session);
               problems.addAll(check.checkDisk());
+              problems.addAll(
+                  check.checkDamage(backup -> isChecked(backup, configuration, inventory)));
               return problems.addAll(check.checkKeys());
             }
           }),
@@ -140,6 +142,19 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
           });
     }
     return List.copyOf(problems);
+  }
+
+  /// Whether [#examine] reports the damage of a backup.
+  private static boolean isChecked(
+      VolumeBackup backup, Optional<Configuration> configuration, Inventory inventory) {
+    return configuration.stream()
+        .flatMap(all -> all.policies().stream())
+        .filter(policy ->
+            policy.enabled()
+                && policy.backups().stream().anyMatch(one -> one.id().equals(backup.policy())))
+        .flatMap(
+            policy -> ResolvedPolicy.of(policy).volumes(inventory.system(), inventory).stream())
+        .anyMatch(volume -> VolumeBackup.historyOf(volume).equals(backup.history()));
   }
 
   /// The agent may lack permissions or variables that this process has.
@@ -263,7 +278,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
       for (var volume : volumes) {
         var backups = histories.getOrDefault(VolumeBackup.historyOf(volume), List.of());
         backups.stream()
-            .filter(backup -> catalog.isDamaged(backup.id()))
+            .filter(backup -> catalog.isDamaged(backup))
             .forEach(backup ->
                 problems.add(
                     at.problem(

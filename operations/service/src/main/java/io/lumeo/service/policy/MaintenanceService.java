@@ -170,7 +170,9 @@ public record MaintenanceService(LocalServiceContext context) {
     var lines = new ArrayList<OperationResult>();
     for (var settings : configuration.policiesOn(host.name())) {
       if (policy == null ? settings.enabled() : settings.id().equals(policy)) {
-        lines.addAll(OperationResult.of(host.name(), retention.run(ResolvedPolicy.of(settings))));
+        lines.addAll(
+            OperationResult.of(
+                host.name(), retention.run(ResolvedPolicy.of(settings, configuration))));
       }
     }
     return lines;

@@ -78,6 +78,9 @@ record PolicyDestinations(
                 return backups;
               });
         }
+        if (!context.dryRun()) {
+          session.catalog().takeOver(session.store().name());
+        }
         results.add(new PolicyRunService.Adoption(settings.name(), backups.size()));
       }
     }

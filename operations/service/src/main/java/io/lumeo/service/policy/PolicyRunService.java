@@ -133,7 +133,7 @@ public record PolicyRunService(ServiceContext context) {
     var policies =
         configuration.policiesAndCopies().stream()
             .filter(policy -> id == null || policy.id().equals(id))
-            .map(ResolvedPolicy::of)
+            .map(policy -> ResolvedPolicy.of(policy, configuration))
             .toList();
     if (id != null && policies.isEmpty()) {
       throw new StorageException.NotFound(

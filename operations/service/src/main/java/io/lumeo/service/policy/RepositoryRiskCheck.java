@@ -8,6 +8,7 @@ import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.BlobReader;
+import io.lumeo.copies.restic.TreeMarks;
 import io.lumeo.host.VolumeKeys;
 import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
@@ -25,9 +26,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
-/// Finds the reasons why intact backups in one repository might not help: it would be lost with the
-/// pool, it has no space for the next ones, or they need a key that was replaced.
+/// Finds the reasons why the backups in one repository might not help: they are marked as damaged,
+/// it would be lost with the pool, it has no space for the next ones, or they need a key that was
+/// replaced.
 ///
 /// @param isLocal whether the system's mount points are on this machine
 record RepositoryRiskCheck(
@@ -64,6 +67,42 @@ record RepositoryRiskCheck(
       }
     } catch (IOException e) {
       throw StorageException.withContext("examine " + session.address(), e);
+    }
+    return problems;
+  }
+
+  /// Without the password, it can only count the marks.
+  List<Problem> checkDamage(Predicate<VolumeBackup> isReportedElsewhere) throws StorageException {
+    int marks;
+    try {
+      marks = TreeMarks.count(session.store());
+    } catch (StorageException.NotFound | StorageException.Unavailable | StorageException.Denied _) {
+      return List.of(); // a disk may rotate, and a policy reports the failure of its repository
+    }
+    if (marks == 0) {
+      return List.of();
+    }
+    var advice = "Create the backup again from an intact snapshot, or forget it.";
+    try {
+      session.repository();
+    } catch (StorageException.InvalidArgument | StorageException.Denied _) {
+      return List.of(
+          problem(
+              ProblemCode.BACKUP_DAMAGED,
+              "%s marked as damaged; list the repository to see which"
+                  .formatted(HumanFormat.count(marks, "backup")),
+              advice));
+    }
+    var problems = new ArrayList<Problem>();
+    for (var backup : session.list().filter(isReportedElsewhere.negate()).backups()) {
+      var damage = backup.damage();
+      if (damage != null) {
+        problems.add(
+            problem(
+                ProblemCode.BACKUP_DAMAGED,
+                "backup %s (%s) %s".formatted(backup.name(), backup.shortId(), damage.describe()),
+                advice));
+      }
     }
     return problems;
   }

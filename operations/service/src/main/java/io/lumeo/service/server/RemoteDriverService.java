@@ -16,8 +16,10 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
+import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.plan.Change;
@@ -27,6 +29,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.Objects;
 import java.util.Optional;
 
 /// The server side of `RemotePoolStorageSystem`: the driver of the served pool, for other
@@ -83,6 +86,26 @@ public final class RemoteDriverService {
             .meter(system(name))
             .scrub()
             .checksums(uuid, request.ranges(), request.unitBytes()));
+  }
+
+  /// Verifies a part of the pool's data. The reading counts as a scrub of the pool.
+  ///
+  /// @throws IOException if the system is not the served pool
+  public VerifiedStep verify(String name, String uuid, RemoteDriverMessages.VerifyRequest request)
+      throws IOException {
+    return scrubMeter(name)
+        .meter(system(name))
+        .scrub()
+        .verify(uuid, request.offset(), request.maxBytes());
+  }
+
+  /// Records that the pool's data has been compared with its backups.
+  ///
+  /// @throws IOException if the system is not the served pool
+  public ChecksumStatus confirmChecksums(String name, String uuid) throws IOException {
+    system(name).scrub().confirmChecksums(uuid);
+    return Objects.requireNonNull(
+        system(name).inventory(InventoryScope.POOLS).pools().getFirst().checksums());
   }
 
   /// Rewrites damaged sectors of a volume.

@@ -46,7 +46,7 @@ public record ResolvedSnapshot(
     var names =
         system.resolverFactory().apply(scope.probingContent().lookUp(system.host().system()));
     var found = IncompleteCopyValidator.check(ref.resolve(names));
-    warnIfDiverged(context, names, found);
+    warnIfUnreliable(context, names, found);
     return new ResolvedSnapshot(
         system.host(), system.configuration(), names, found, context.displayName(names, found));
   }
@@ -85,10 +85,17 @@ public record ResolvedSnapshot(
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
   }
 
-  static void warnIfDiverged(ServiceContext context, VolumeNameResolver names, Volume found) {
+  /// Warns if a snapshot is a diverged copy, or its freeze has failed.
+  public static void warnIfUnreliable(
+      ServiceContext context, VolumeNameResolver names, Volume found) {
     if (found.tags().contains(VolumeTags.DIVERGED)) {
       context.warn(
           "%s is a copy that differs from its source snapshot".formatted(names.address(found)));
+    }
+    if (found.isSnapshot() && found.tags().contains(VolumeTags.FREEZE_FAILED)) {
+      context.warn(
+          "%s is only crash-consistent: its volume could not be frozen"
+              .formatted(names.address(found)));
     }
   }
 }

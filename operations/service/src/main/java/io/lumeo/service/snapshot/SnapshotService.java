@@ -11,6 +11,7 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
@@ -51,7 +52,7 @@ public record SnapshotService(ServiceContext context) {
                     origin.uuid(),
                     name,
                     one.store() == null && origin.supports(StorageCapability.CLASSIC_SNAPSHOT)
-                        ? new Change.StoreSize.OfOrigin(SnapshotCowSize.DEFAULT_PERCENT)
+                        ? defaultStore(inventory, origin, wanted.size())
                         : one.store(),
                     one.active(),
                     one.readOnly(),
@@ -62,6 +63,19 @@ public record SnapshotService(ServiceContext context) {
           return ChangeSet.of(all.size() == 1 ? all.getFirst() : new Change.CreateSnapshots(all))
               .withSummary("snapshot '%s' taken".formatted(taken));
         });
+  }
+
+  /// A store that cannot overflow, if the new snapshots leave half of the group's free space.
+  private Change.StoreSize defaultStore(Inventory inventory, Volume origin, int snapshots) {
+    long freeBytes =
+        inventory.pool(origin.pool()).map(group -> group.data().freeBytes()).orElse(0L);
+    if (origin.sizeBytes() <= freeBytes / 2 / snapshots) {
+      return new Change.StoreSize.OfOrigin(100);
+    }
+    context.warn(
+        "the volume group is short of space, so the snapshot of %s gets a store of %d %%, and is lost if more changes before an agent extends that; --store 100%% prevents this"
+            .formatted(origin.name(), SnapshotCowSize.DEFAULT_PERCENT));
+    return new Change.StoreSize.OfOrigin(SnapshotCowSize.DEFAULT_PERCENT);
   }
 
   /// Rolls a volume back, after confirmation.
@@ -201,7 +215,7 @@ public record SnapshotService(ServiceContext context) {
             ? ref.resolve(names)
             : names.snapshotOf(names.volume(wanted.volume()), wanted.snapshot().path());
     ref.requireExactNameOrPrompt(names, snapshot, context.requester().prompts());
-    ResolvedSnapshot.warnIfDiverged(context, names, snapshot);
+    ResolvedSnapshot.warnIfUnreliable(context, names, snapshot);
     var volume = wanted.volume() == null ? names.origin(snapshot) : names.volume(wanted.volume());
     if (!volume.uuid().equals(snapshot.origin())) {
       context.requester().requireAccess(wanted.snapshot());

@@ -6,9 +6,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.WritebackPacer;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
@@ -38,8 +35,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -53,7 +48,6 @@ import org.jspecify.annotations.Nullable;
 /// `qemu-img` talks to a private NBD server in this process, which reads and writes the volume as a
 /// snapshot copy does. So it works with every system that has thin snapshots, served or not.
 public record DiskImageService(LocalServiceContext context) {
-  private static final Duration TIMEOUT = Duration.ofDays(7);
 
   /// An import checks the pool's free space once for this much data.
   private static final long SPACE_CHECK_BYTES = 16 << 20;
@@ -67,14 +61,11 @@ public record DiskImageService(LocalServiceContext context) {
   /// and the volume is cloned from that once it is verified.
   ///
   /// @param pool its path may be empty if the system has only one thin pool
-  /// @param format null to take it from the file's extension, or for `.img` from its header
   /// @throws IOException if the image is invalid or refers to other files
   public ChangeSetResult importImage(
-      Path file, @Nullable ImageFormat format, StorageAddress pool, String name)
-      throws IOException {
+      Path file, ImportOptions options, StorageAddress pool, String name) throws IOException {
     try (var pinned = SourceImage.pin(file)) {
-      var actualFormat = format == null ? SourceImage.detectFormat(pinned, file) : format;
-      return importImage(SourceImage.of(pinned, file, actualFormat), file, pool, name);
+      return importImage(SourceImage.of(pinned, file, options), file, pool, name);
     }
   }
 
@@ -286,7 +277,7 @@ public record DiskImageService(LocalServiceContext context) {
       ProgressMonitor progress, String activity, VolumeRange range, long totalBytes)
       throws StorageException {
     if (progress.isCancelled()) {
-      throw interrupted();
+      throw QemuImg.interrupted();
     }
     progress.report(activity, range.end(), totalBytes);
   }
@@ -295,29 +286,15 @@ public record DiskImageService(LocalServiceContext context) {
   private void qemuImg(RangeChannelDevice device, Function<String, List<String>> arguments)
       throws StorageException {
     try (var server = TemporaryNbdServer.start(device)) {
-      var command = new ArrayList<>(List.of("qemu-img"));
-      command.addAll(arguments.apply(server.address()));
-      var result = LocalCommandRunner.direct().run(HostCommand.of(command).withTimeout(TIMEOUT));
-      device.rethrowFailure();
-      if (!result.succeeded()) {
-        throw new StorageException.CommandFailed(
-            "qemu-img %s failed, so nothing was created: %s"
-                .formatted(command.get(1), result.errorLine()));
+      try {
+        QemuImg.run(arguments.apply(server.address()));
+      } finally {
+        device.rethrowFailure(); // the cause, if qemu-img has failed
       }
     } catch (StorageException e) {
       throw e;
-    } catch (HostCommandException | IOException e) {
-      throw new StorageException.CommandFailed(
-          "cannot run qemu-img: %s; check that it is installed (Debian: qemu-utils)"
-              .formatted(e.getMessage()),
-          e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw interrupted();
+    } catch (IOException e) {
+      throw StorageException.withContext("serve the volume to qemu-img", e);
     }
-  }
-
-  private static StorageException interrupted() {
-    return new StorageException.Cancelled("the transfer was interrupted, so nothing was created");
   }
 }

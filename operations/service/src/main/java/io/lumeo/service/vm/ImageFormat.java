@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/// The format of a disk image file.
+/// The format of a disk image that Lumeo can export.
 public enum ImageFormat {
   RAW,
   QCOW2;

@@ -7,23 +7,30 @@ import io.lumeo.block.PinnedFile;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.volume.ImageContainer;
+import io.lumeo.service.volume.ImportFormat;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// An untrusted image file that refers to no other file.
 ///
 /// @param file the path of a [PinnedFile]
 /// @param sizeBytes the size of its disk, in whole sectors
-record SourceImage(Path file, ImageFormat format, long sizeBytes) {
+record SourceImage(Path file, ImportFormat format, long sizeBytes) {
   /// From QEMU's `docs/interop/qcow2.txt`; big-endian. The last field exists from version 3.
   private static final StructLayout QCOW2_HEADER =
       MemoryLayout.structLayout(
@@ -33,11 +40,24 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
           MemoryLayout.paddingLayout(8),
           ValueLayout.JAVA_LONG.withName("size"),
           ValueLayout.JAVA_INT.withName("crypt_method"),
-          MemoryLayout.paddingLayout(36),
+          MemoryLayout.paddingLayout(24),
+          ValueLayout.JAVA_INT.withName("nb_snapshots"),
+          MemoryLayout.paddingLayout(8),
           ValueLayout.JAVA_LONG.withName("incompatible_features"));
 
-  private static final int QCOW2_MAGIC = 0x514649fb;
   private static final long EXTERNAL_DATA_FILE = 1 << 2;
+
+  /// From VMware's "Virtual Disk Format 5.0". The descriptor follows the first sector.
+  private static final int VMDK_CAPACITY_OFFSET = 12;
+
+  private static final int VMDK_DESCRIPTOR_BYTES = 20 * BlockDevice.SECTOR_BYTES;
+  private static final Pattern WHOLE_VMDK =
+      Pattern.compile("createType\\s*=\\s*\"(monolithicSparse|streamOptimized)\"");
+
+  /// From Microsoft's "Virtual Hard Disk Image Format Specification".
+  private static final int VHD_TYPE_OFFSET = 60;
+
+  private static final int VHD_DIFFERENCING = 4;
 
   /// The last bytes of an MBR, which a GPT disk also has.
   private static final short MBR_SIGNATURE = 0x55aa;
@@ -52,32 +72,31 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
     return TrustedDirectory.pin(path);
   }
 
-  /// Returns the format that the extension names. Cloud images of both formats end in `.img`, so
-  /// these are recognized by the qcow2 magic or by a partition table. A guest can write that magic
-  /// to a raw disk, but [#of] rejects a header that refers to another file.
-  static ImageFormat detectFormat(PinnedFile pinned, Path name) throws IOException {
-    if (!name.toString().endsWith(".img")) {
-      return ImageFormat.ofExtension(name);
-    }
-    var sector = readFirstSector(pinned.path());
-    boolean isQcow2 = sector.getInt(offset("magic")) == QCOW2_MAGIC;
-    boolean isPartitioned =
-        sector.getShort(BlockDevice.SECTOR_BYTES - Short.BYTES) == MBR_SIGNATURE;
-    if (isQcow2 == isPartitioned) {
-      throw invalid(
-          name,
-          "is not clearly a qcow2 image or a partitioned disk; specify its format with --format raw or --format qcow2");
-    }
-    return isQcow2 ? ImageFormat.QCOW2 : ImageFormat.RAW;
-  }
-
   /// Checks a file. The header is read here, because even `qemu-img info` may open the files that
   /// it names (CVE-2024-4467).
   ///
   /// @param name the file's name in messages
-  static SourceImage of(PinnedFile pinned, Path name, ImageFormat format) throws IOException {
+  static SourceImage of(PinnedFile pinned, Path name, ImportOptions options) throws IOException {
     var file = pinned.path();
-    long bytes = format == ImageFormat.RAW ? Files.size(file) : qcow2Bytes(file, name);
+    if (options.verbatim() && options.format() != null && options.format() != ImportFormat.RAW) {
+      throw invalid(
+          name, "cannot be imported both verbatim and as " + options.format().extension());
+    }
+    var format = options.verbatim() ? ImportFormat.RAW : formatOf(file, name, options.format());
+    long bytes =
+        switch (format) {
+          case RAW -> Files.size(file);
+          case QCOW2 -> qcow2Bytes(file, name, options.discardSnapshots());
+          case VMDK -> {
+            requireWholeVmdk(file, name);
+            yield virtualBytes(file, name, format);
+          }
+          case VHD -> {
+            requireWholeVhd(file, name);
+            yield virtualBytes(file, name, format);
+          }
+          case VDI, VHDX -> virtualBytes(file, name, format); // QEMU refuses one with a parent
+        };
     if (bytes <= 0 || bytes > Long.MAX_VALUE - BlockDevice.SECTOR_BYTES) {
       throw invalid(name, "is empty or has an invalid size; check that it is complete");
     }
@@ -85,22 +104,93 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
     return new SourceImage(file, format, sectors * BlockDevice.SECTOR_BYTES);
   }
 
+  /// Returns the format that the option or the extension names, if the content agrees. Without
+  /// either, a container is recognized by its signature, and a raw `.img` by its partition table.
+  private static ImportFormat formatOf(Path file, Path name, @Nullable ImportFormat given)
+      throws IOException {
+    var named = Optional.ofNullable(given).or(() -> ImportFormat.ofExtension(name));
+    var container = ImageContainer.of(file);
+    if (container.isPresent()) {
+      var format = container.get().format();
+      var remedy =
+          format == null
+              ? "unpack it or convert it with 'qemu-img convert' first"
+              : "import it with --format " + format.extension();
+      if (format == null || named.orElse(format) != format) {
+        throw invalid(
+            name,
+            "is %s; %s, or with --verbatim if these bytes are the disk"
+                .formatted(container.get().description(), remedy));
+      }
+      return format;
+    }
+    if (named.isPresent() && named.get() != ImportFormat.RAW) {
+      throw invalid(name, "is not a %s image; check its format".formatted(named.get().extension()));
+    }
+    boolean isPartitioned =
+        readSector(file, 0).getShort(BlockDevice.SECTOR_BYTES - Short.BYTES) == MBR_SIGNATURE;
+    if (named.isEmpty() && !(isPartitioned && name.toString().endsWith(".img"))) {
+      throw invalid(
+          name,
+          "has no known image header; if it is a raw disk, specify its format with --format raw");
+    }
+    return ImportFormat.RAW;
+  }
+
   /// The file name for `qemu-img`, which fixes the format and rules out a backing file.
   String qemuName() {
+    return qemuName(file, format);
+  }
+
+  private static String qemuName(Path file, ImportFormat format) {
     var options = new HashMap<String, @Nullable Object>();
     options.put("driver", format.driver());
     options.put("file", Map.of("driver", "file", "filename", file.toString()));
-    if (format == ImageFormat.QCOW2) {
+    if (format == ImportFormat.QCOW2 || format == ImportFormat.VMDK) {
       options.put("backing", null);
     }
     return "json:" + Json.writeString(options);
   }
 
-  private static long qcow2Bytes(Path file, Path name) throws IOException {
-    var header = readFirstSector(file);
-    if (header.getInt(offset("magic")) != QCOW2_MAGIC) {
-      throw invalid(name, "is not a qcow2 image; check its format");
+  private static long virtualBytes(Path file, Path name, ImportFormat format) throws IOException {
+    var info = QemuImg.run(List.of("info", "--output=json", qemuName(file, format)));
+    if (Json.at(Json.readOutput("qemu-img", info), "virtual-size") instanceof Number bytes) {
+      return bytes.longValue();
     }
+    throw invalid(name, "has no size, according to qemu-img; check that it is complete");
+  }
+
+  /// Without a capacity, QEMU opens the extent files that the descriptor names. An extent of a
+  /// split disk has no descriptor.
+  private static void requireWholeVmdk(Path file, Path name) throws IOException {
+    var header = readSector(file, 0).order(ByteOrder.LITTLE_ENDIAN);
+    var descriptor =
+        new String(
+            ImageContainer.read(file, BlockDevice.SECTOR_BYTES, VMDK_DESCRIPTOR_BYTES),
+            StandardCharsets.ISO_8859_1);
+    if (header.getLong(VMDK_CAPACITY_OFFSET) == 0
+        || !WHOLE_VMDK.matcher(descriptor).find()
+        || descriptor.contains("parentFileNameHint")) {
+      throw incomplete(name);
+    }
+  }
+
+  /// QEMU would read the parent's part of a differencing disk as zeroes.
+  private static void requireWholeVhd(Path file, Path name) throws IOException {
+    var footer = readSector(file, Math.max(0, Files.size(file) - BlockDevice.SECTOR_BYTES));
+    if (footer.getInt(VHD_TYPE_OFFSET) == VHD_DIFFERENCING) {
+      throw incomplete(name);
+    }
+  }
+
+  private static StorageException incomplete(Path name) {
+    return invalid(
+        name, "has a parent, or is one file of several; merge them into one image first");
+  }
+
+  private static long qcow2Bytes(Path file, Path name, boolean discardSnapshots)
+      throws IOException {
+    var header = readSector(file, 0);
     if (header.getLong(offset("backing_file_offset")) != 0
         || (header.getInt(offset("version")) > 2
             && (header.getLong(offset("incompatible_features")) & EXTERNAL_DATA_FILE) != 0)) {
@@ -112,14 +202,19 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
     if (header.getInt(offset("crypt_method")) != 0) {
       throw invalid(name, "is encrypted; decrypt it first with 'qemu-img convert'");
     }
+    int snapshots = header.getInt(offset("nb_snapshots"));
+    if (snapshots != 0 && !discardSnapshots) {
+      throw invalid(
+          name,
+          ("has %s, which the volume would not have; extract those that you need with 'qemu-img"
+                  + " convert -l', and import its current content with --discard-snapshots")
+              .formatted(HumanFormat.count(snapshots, "internal snapshot")));
+    }
     return header.getLong(offset("size"));
   }
 
-  private static ByteBuffer readFirstSector(Path file) throws IOException {
-    try (var input = Files.newInputStream(file)) {
-      return ByteBuffer.wrap(
-          Arrays.copyOf(input.readNBytes(BlockDevice.SECTOR_BYTES), BlockDevice.SECTOR_BYTES));
-    }
+  private static ByteBuffer readSector(Path file, long offset) throws IOException {
+    return ByteBuffer.wrap(ImageContainer.read(file, offset, BlockDevice.SECTOR_BYTES));
   }
 
   private static int offset(String field) {

@@ -1,6 +1,7 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.ChangeSetResult;
@@ -9,6 +10,7 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageCapability;
@@ -23,14 +25,19 @@ import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.storage.property.VolumeSettings;
+import java.io.File;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Creates and changes volumes. Methods that take a [VolumeLookup] also apply to snapshots.
 public record VolumeService(ServiceContext context) {
+  private static final BoundedProbes ORIGIN_PROBES = new BoundedProbes(Duration.ofSeconds(30));
+
   /// Creates an empty volume.
   public ChangeSetResult create(VolumeSpec wanted) throws IOException {
     return wanted.keyFile() == null ? createInDriver(wanted) : createEncrypted(wanted);
@@ -59,6 +66,7 @@ public record VolumeService(ServiceContext context) {
     VolumeTags.checkNoSettings(wanted.tags());
     if (wanted.externalOrigin() != null) {
       context.requireHostAccess("set externalOrigin");
+      requireRaw(wanted.externalOrigin());
     }
     return ChangeRunner.run(
         context,
@@ -81,6 +89,29 @@ public record VolumeService(ServiceContext context) {
         });
   }
 
+  private static void requireRaw(String origin) throws IOException {
+    var container =
+        ORIGIN_PROBES
+            .ask(origin, () -> containerOf(new File(origin)))
+            .orElseThrow(() ->
+                new StorageException.Busy(
+                    "cannot open external origin %s: it does not respond; check its disk or mount, then retry"
+                        .formatted(origin)));
+    if (container.isPresent()) {
+      throw new StorageException.InvalidArgument(
+          "%s is %s, but an external origin must be a raw disk; convert it, or import it and clone that volume"
+              .formatted(origin, container.get().description()));
+    }
+  }
+
+  private static Optional<ImageContainer> containerOf(File origin) {
+    try {
+      return origin.isFile() ? ImageContainer.of(origin.toPath()) : Optional.empty();
+    } catch (IOException _) {
+      return Optional.empty(); // the driver reads all of it, and reports the failure
+    }
+  }
+
   /// Creates a writable clone. The clone of a snapshot without a quota gets that of the snapshot's
   /// volume.
   public ChangeSetResult createClone(CloneSpec wanted) throws IOException {
@@ -93,11 +124,7 @@ public record VolumeService(ServiceContext context) {
     return change(
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
-          if (source.tags().contains(VolumeTags.DIVERGED)) {
-            context.warn(
-                "%s is a copy that differs from its source snapshot"
-                    .formatted(names.address(source)));
-          }
+          ResolvedSnapshot.warnIfUnreliable(context, names, source);
           var kept = keepsVolumeQuota ? quotaOfVolume(names, source) : PropertyValues.NONE;
           var change =
               new Change.CreateClone(

@@ -111,6 +111,8 @@ class RecoveryGroupsTest {
         (long) run,
         new BackupVersion("a", "b", Map.of("a", upload + 1)),
         null,
-        false);
+        false,
+        false,
+        null);
   }
 }

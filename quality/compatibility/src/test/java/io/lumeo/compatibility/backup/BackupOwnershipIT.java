@@ -1,11 +1,13 @@
 package io.lumeo.compatibility.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +44,16 @@ class BackupOwnershipIT {
     var copy = directory.resolve("copy");
     ExternalTool.named("cp").run("-a", rig.pool, copy).expectSuccess();
 
+    assertThatThrownBy(() -> rig.runPolicy("p --dir " + copy))
+        .hasMessageContaining("this is a copy");
+    for (var write : List.of("backup create v usb", "backup forget usb v@latest --yes")) {
+      var refused = rig.lumeo(write + " --dir " + copy);
+      assertThat(refused.exit()).as("%s", refused).isNotZero();
+      assertThat(refused.toString()).contains("this is a copy");
+    }
+    assertThat(rig.backupIds()).isEqualTo(original);
+
+    rig.ok("backup repository trust usb --dir " + copy);
     rig.runPolicy("p --dir " + copy);
     assertThat(rig.runPolicy("p --dir " + copy).stderr()).contains("lumeo policy adopt p");
 

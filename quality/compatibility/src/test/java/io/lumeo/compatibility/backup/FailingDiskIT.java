@@ -60,7 +60,7 @@ class FailingDiskIT {
       assertThat(damaged("pool scrub")).contains("v: damaged at bytes " + BAD_PAGE);
     }
 
-    assertThat(rig.lumeo("status").stdout()).contains("warning");
+    assertThat(rig.lumeo("pool list").stdout()).contains("warning");
     assertThat(rig.lumeo("doctor").stdout())
         .contains("0 write and 0 flush errors", BAD_PAGE, "pool move");
     rig.ok("pool clear-errors");
@@ -92,6 +92,7 @@ class FailingDiskIT {
       }
     }
 
+    assertThat(rig.lumeo("backup list REPO").stdout()).contains("salvaged from a damaged snapshot");
     var salvaged = content.clone();
     Arrays.fill(salvaged, MIB, MIB + 4096, (byte) 0);
     rig.expectBothRestore("s-salvaged", salvaged);

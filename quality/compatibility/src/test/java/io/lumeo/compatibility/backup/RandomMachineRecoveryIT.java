@@ -73,7 +73,7 @@ class RandomMachineRecoveryIT {
           "auto-extend, low-water", "Pool.autoExtend",
           "the state database", "Configuration.state Configuration.database Configuration.audit",
           "",
-              "Pool.dataFile Pool.metadataFile Pool.ioErrors Attributes.damage Attributes.externalOrigin Inventory.takenAt Inventory.devices Inventory.warnings");
+              "Pool.dataFile Pool.metadataFile Pool.ioErrors Pool.checksums Attributes.damage Attributes.externalOrigin Inventory.takenAt Inventory.devices Inventory.warnings");
 
   /// The tags that record where a volume came from, and its last backup.
   private static final String PROVENANCE =

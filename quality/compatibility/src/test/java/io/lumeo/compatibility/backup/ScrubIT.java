@@ -19,9 +19,11 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -40,7 +42,7 @@ class ScrubIT {
   @TempDir Path directory;
 
   @Test
-  void flippedBitStopsTheNextBackupAndIsRepairedWithAndWithoutAServer() throws IOException {
+  void flippedBitIsNeverPassedOnAndIsRepairedWithAndWithoutAServer() throws IOException {
     var rig =
         new BackupRig(
             directory,
@@ -53,22 +55,34 @@ class ScrubIT {
     var expected = BackupRig.content(rig.pool, "v");
     flipBit(rig);
 
+    var refused = rig.lumeo("snapshot copy v " + directory.resolve("second"));
+
+    assertThat(refused.exit()).isNotZero();
+    assertThat(refused.stderr()).contains("does not match its checksum");
     assertThat(rig.lumeo("pool scrub --repair --dry-run").exit()).isEqualTo(14);
-
-    var refused = rig.lumeo("backup create v REPO");
-
-    assertThat(refused.exit()).isEqualTo(14);
-    assertThat(refused.stderr()).contains("damaged at bytes 512-1023", "lumeo pool scrub");
-    assertThat(rig.lumeo("doctor").stdout()).contains("is damaged", "--repair");
-    assertThat(rig.lumeo("status").stdout()).contains("warning");
+    assertThat(rig.lumeo("doctor").stdout()).contains("v is damaged at bytes 0-4095", "--repair");
+    assertThat(rig.lumeo("pool list").stdout()).contains("warning");
     assertThat(rig.ok("pool scrub --repair"))
-        .contains("v: repaired bytes 512-1023", "64 KiB not covered");
-    rig.ok("backup create v REPO");
+        .contains("v: repaired bytes 0-4095", "verified 1.06 MiB;");
+
+    // The server has no password, so it needs the copy.
+    rig.ok("snapshot copy v " + directory.resolve("second"));
     try (var server = LumeoUpProcess.in(rig.pool)) {
       flipBit(rig);
-      assertThat(rig.lumeo("pool scrub").exit()).isEqualTo(14);
-      Awaitility.await().until(() -> rig.lumeo("alerts list").stdout().contains("damaged"));
-      rig.ok("pool scrub --repair");
+      assertThat(rig.lumeo("volume export v " + directory.resolve("v.raw")).exit()).isNotZero();
+      Awaitility.await()
+          .atMost(TestTimeouts.HANG)
+          .until(() -> rig.lumeo("audit list").stdout().contains("0 damaged"));
+      assertThat(rig.ok("pool scrub")).contains("no damage found");
+      server.stop();
+    }
+
+    Files.delete(PoolFiles.in(rig.pool).checksums());
+    assertThat(rig.lumeo("doctor").stdout()).contains("computed for 0% of its data");
+    try (var server = LumeoUpProcess.in(rig.pool)) {
+      Awaitility.await()
+          .atMost(TestTimeouts.HANG)
+          .until(() -> !rig.lumeo("doctor").stdout().contains("computed for"));
       server.stop();
     }
     assertThat(BackupRig.content(rig.pool, "v")).isEqualTo(expected);
@@ -115,7 +129,7 @@ class ScrubIT {
                   applier,
                   RateLimiter.unlimited(),
                   quiet)
-              .run(List.of(repository), List.of());
+              .run(PoolScrubber.Scope.FULL, _ -> List.of(repository));
 
       assertThat(report.errors()).isEmpty();
       assertThat(report.coveredBytes()).isEqualTo(BackupRig.MIB);

@@ -6,6 +6,7 @@ import io.lumeo.filesystem.UntrustedFileCopy;
 import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,6 +43,33 @@ class UntrustedFileCopyIT {
                 """))
         .isEqualTo(expected);
     assertThat(shell("echo $(ls -A)")).isEqualTo("from to");
+  }
+
+  @Test
+  void everyDroppedPrivilegeIsNamed() {
+    shell(
+        """
+        mkdir from; cd from
+        cp /bin/true su; chmod 4755 su; cp /bin/true ping; mknod null c 1 3
+        python3 -c "import os; os.setxattr('ping', 'security.capability', bytes([1, 0, 0, 2, 128] + 15 * [0]))"
+        """);
+
+    assertThat(dropped("from"))
+        .contains(
+            "the setuid bit of from/su",
+            "the device node from/null",
+            "the capabilities of from/ping",
+            "--keep-privileges");
+    assertThat(dropped("from/ping")).startsWith("without the capabilities of ping");
+  }
+
+  private String dropped(String source) {
+    var name = Path.of(source).getFileName().toString();
+    var command =
+        UntrustedFileCopy.command(directory + "/" + source, directory.resolve("to-" + name), false);
+    return UntrustedFileCopy.describeDropped(
+            ExternalTool.of(command).run().expectSuccess().stdout(), name)
+        .orElseThrow();
   }
 
   private String shell(String script) {

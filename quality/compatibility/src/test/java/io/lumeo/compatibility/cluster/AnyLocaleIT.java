@@ -123,8 +123,9 @@ class AnyLocaleIT {
 
   @Test
   @Nightly
-  void aPasswordThatTheLastReleaseMangledOpensAndCanBeChanged() throws IOException {
-    openAndChangePassword(LastRelease.launcher());
+  void aPasswordThatAnEarlierReleaseMangledOpensAndCanBeChanged() throws IOException {
+    var release030 = "ba66bd6504b7d7959cfbec4f16a026905237fd47";
+    openAndChangePassword(LastRelease.launcherOf(release030));
   }
 
   /// Runs the commands of the manual.

@@ -92,6 +92,23 @@ class ClusterProcessesIT {
     }
   }
 
+  @Test
+  void guestFindsItsUnflushedWritesAfterTheGatewayAndTheDatanodesAreKilled() throws IOException {
+    var victims = List.of("gateway-1", "datanode-1");
+    try (var cluster = ProcessCluster.start(directory.resolve("c"), 1, 1, 1)) {
+      cluster.createVolume("v", ReconnectingQemuClient.VOLUME_BYTES, 1);
+      try (var guest = new ReconnectingQemuClient(cluster.nbdSocket("gateway-1"), "v")) {
+        for (int step = 0; step < 20; step++) {
+          guest.step();
+        }
+        guest.write();
+        cluster.kill(victims);
+        victims.forEach(cluster::start);
+        guest.readAll();
+      }
+    }
+  }
+
   /// Rotates twice with the packaged rule. Only the directory, the user and systemd are
   /// substituted.
   private void rotateWhileItLogs(String address, long pid) throws IOException {

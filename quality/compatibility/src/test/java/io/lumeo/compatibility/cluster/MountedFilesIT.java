@@ -90,7 +90,7 @@ class MountedFilesIT {
 
       var top = files.list(FileListingQuery.of(FileListingQuery.Scope.CURRENT, "", "/"));
       assertThat(top.files()).extracting(FileVersion::path).containsExactly("shell");
-      assertThat(top.directories()).containsExactly("out/");
+      assertThat(top.directories()).containsExactly("/", "out/");
     }
   }
 

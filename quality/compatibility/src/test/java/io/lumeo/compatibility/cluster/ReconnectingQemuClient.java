@@ -35,13 +35,17 @@ final class ReconnectingQemuClient implements AutoCloseable {
 
   /// Does one write, one read and an occasional flush.
   synchronized void step() throws IOException {
-    int place = random.nextInt(PLACES);
-    patterns[place] = 1 + random.nextInt(255);
-    assertThat(ask("write", place)).startsWith("wrote 65536/65536");
+    write();
     read(random.nextInt(PLACES));
     if (random.nextInt(8) == 0) {
       assertThat(ask("flush")).isEmpty();
     }
+  }
+
+  void write() throws IOException {
+    int place = random.nextInt(PLACES);
+    patterns[place] = 1 + random.nextInt(255);
+    assertThat(ask("write", place)).startsWith("wrote 65536/65536");
   }
 
   void readAll() throws IOException {

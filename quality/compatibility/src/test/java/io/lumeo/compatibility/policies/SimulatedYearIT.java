@@ -87,7 +87,15 @@ class SimulatedYearIT {
         var storage =
             new SimulatedStorage.Lvm(
                 directory, agent.time, false, 3 * SimulatedStorage.Lvm.EXTENTS)) {
-      agent.configure(PolicyExamples.added("@daily", null));
+      agent.configure(
+          """
+          policies:
+            - id: p
+              volumes: [{name: data}]
+              schedule: '@daily'
+              retention: {last: 7, daily: 0, weekly: 0, monthly: 0}
+              snapshot: {store: 20%}
+          """);
       var year = new SimulatedYear(agent, storage, random, true);
       assertThat(year.obstacles()).isEmpty();
       year.run(Math.max(RUNS, 100));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.EncryptedVolumeScenario;
 import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.Launcher;
@@ -62,6 +63,25 @@ class EncryptedVolumeIT {
             key(scratch, 'b'),
             scratch.resolve("image.raw"))
         .expectSuccess();
+  }
+
+  /// The image is what REST and the CSI controller create.
+  @Test
+  void volumeWithoutAKeyTakesNoDataUntilItHasOne() throws IOException {
+    var image = ByteBuffer.allocate(32 << 20).put(LuksHeader.placeholder());
+    Files.write(scratch.resolve("keyless.raw"), image.array());
+    ok("volume import v %s/keyless.raw");
+    var uri = "nbd+unix:///v?socket=" + scratch.resolve("pool/nbd.sock");
+
+    for (var write : List.of("0 4k", "512 512", "1M 4k", "8M 4k", "-z 0 1M")) {
+      var refused = ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write " + write, uri);
+      assertThat(refused.stdout()).as(write).contains("Operation not permitted");
+    }
+
+    ok("volume mount v %s/mnt --fs ext4 --key-file " + key(scratch, 'a'));
+    Files.writeString(scratch.resolve("mnt/note"), PLAINTEXT);
+    ok("volume umount v");
+    scenario.expectNote("v", key(scratch, 'a'));
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.checksum.ScrubTotals;
 import io.lumeo.thin.repair.PoolMetadataRecovery;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
@@ -103,7 +104,7 @@ class KernelAcceptsOurPoolIT {
     }
 
     ThinTools.expectClean(files.metadata());
-    try (var volumes = ThinVolumeManager.open(files, null)) {
+    try (var volumes = ThinVolumeManager.openReadOnly(files)) {
       assertThat(volumes.list().stream().map(ThinVolume::name))
           .containsExactlyInAnyOrder("data", "data.before", "thin-" + theirs);
       try (var device = volumes.open("data");
@@ -156,6 +157,37 @@ class KernelAcceptsOurPoolIT {
         }
       }
       Files.delete(content.resolve(removed));
+    }
+  }
+
+  /// An overwrite alone would make the kernel commit nothing, and so leave no trace.
+  @Test
+  void checksumsSurviveTheKernelsReadsButNotItsOverwrites() throws IOException {
+    var files = PoolFiles.in(directory);
+    var format = new ThinVolumeManager.FormatOptions(BLOCK, 64 * MIB, 8 * MIB, PoolOptions.DEFAULT);
+    int id;
+    try (var volumes = ThinVolumeManager.create(files, format)) {
+      id = volumes.createVolume("data", MIB, Set.of(), null, null).id().value();
+      try (var device = volumes.open("data")) {
+        device.write(0, MemorySegment.ofArray(new byte[(int) MIB]).fill((byte) 1));
+      }
+    }
+
+    for (boolean writes : List.of(false, true)) {
+      try (var kernel = KernelPool.activate(files.metadata(), files.data(), BLOCK)) {
+        kernel.open(id, MIB);
+        var command =
+            writes
+                ? "dd if=/dev/zero of=/dev/mapper/v%d bs=4k count=1 conv=fsync"
+                : "cat /dev/mapper/v%d >/dev/null";
+        kernel.guest().shell(command.formatted(id)).expectSuccess();
+        kernel.close(id);
+      }
+      try (var volumes = ThinVolumeManager.open(files, null)) {
+        var totals = volumes.checksums().orElseThrow().scrub(0, 64 * MIB).totals();
+        assertThat(totals)
+            .isEqualTo(writes ? new ScrubTotals(0, 0, MIB, 0) : new ScrubTotals(MIB, 0, 0, 0));
+      }
     }
   }
 

@@ -133,7 +133,7 @@ class MountByNbdClientIT {
             vgcreate vg /dev/ubd?
             head -c 1M /dev/zero >'/mnt/vol0/my swap'; mkswap '/mnt/vol0/my swap'; swapon '/mnt/vol0/my swap'
             %s
-            lumeo status | grep -w vg
+            lumeo pool list | grep -w vg
             if lumeo doctor >report; then exit 1; fi
             cat report
             grep 'CRITICAL.*vol0' report; grep "swapoff '/mnt/vol0/my swap'" report

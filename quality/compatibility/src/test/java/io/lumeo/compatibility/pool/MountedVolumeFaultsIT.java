@@ -422,7 +422,8 @@ class MountedVolumeFaultsIT {
     lumeo("volume set x --quota 1M");
     sh("head -c 20M /dev/urandom >mnt/large");
 
-    assertThat(lumeo("snapshot create x second")).contains("only crash-consistent");
+    assertThat(lumeo("snapshot create x second"))
+        .containsAnyOf("had to be repeated", "only crash-consistent");
     sh("refused 1 fsfreeze -u mnt; xfs_io -x -c shutdown mnt || refused 1 stat mnt");
     lumeo("volume set x --quota 0");
     assertThat(lumeo("volume mount x ./mnt")).contains("mounting it again");

@@ -16,11 +16,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -72,17 +74,71 @@ class DiskImagesIT {
 
     // A guest has written that header to its raw disk.
     var disguised = Files.copy(backed, directory.resolve("disguised.raw"));
-    lumeo("volume", "import", "disk", disguised).expectSuccess();
+    assertFails(
+        "is a qcow2 image; import it with --format qcow2", "volume", "import", "disk", disguised);
+    lumeo("volume", "import", "disk", disguised, "--verbatim").expectSuccess();
     var copy = directory.resolve("copy.raw");
     lumeo("volume", "export", "disk", copy).expectSuccess();
     qemuImg("compare", "-f", "raw", "-F", "raw", disguised, copy);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "vmdk, vmdk, subformat=monolithicSparse",
+    "vmdk, vmdk, subformat=streamOptimized",
+    "vdi, vdi, static=off",
+    "vhd, vpc, 'subformat=dynamic,force_size=on'",
+    "vhd, vpc, 'subformat=fixed,force_size=on'",
+    "vhdx, vhdx, block_size=1M"
+  })
+  void containerIsImportedAsItsDisk(String extension, String driver, String options) {
+    var raw = create("disk.raw", "raw", "4M", "-P 1 0 4k", "-P 2 3M 5k");
+    var image = directory.resolve("vm." + extension);
+    qemuImg("convert", "-f", "raw", "-O", driver, "-o", options, raw, image);
+
+    assertFails("--format " + extension, "volume", "import", "disk", image, "--format", "raw");
+    assertFails("must be a raw disk", "volume", "create", "disk", "4M", "--external-origin", image);
+    lumeo("volume", "import", "disk", image).expectSuccess();
+
+    var copy = directory.resolve("copy.raw");
+    lumeo("volume", "export", "disk", copy).expectSuccess();
+    assertThat(copy).hasSameBinaryContentAs(raw);
+  }
+
+  @Test
+  void partsOfADiskAndArchivesAreRefused() throws IOException {
+    var parent = create("parent.vmdk", "vmdk", "1M", "-P 1 0 4k");
+    var child = directory.resolve("child.vmdk");
+    qemuImg("create", "-f", "vmdk", "-b", parent, "-F", "vmdk", child);
+    assertFails("has a parent", "volume", "import", "disk", child);
+
+    var split = directory.resolve("split.vmdk");
+    qemuImg("create", "-f", "vmdk", "-o", "subformat=twoGbMaxExtentSparse", split, "3G");
+    assertFails("is a VMDK descriptor", "volume", "import", "disk", split);
+    assertFails(
+        "one file of several", "volume", "import", "disk", directory.resolve("split-s001.vmdk"));
+
+    var compressed = directory.resolve("compressed.raw");
+    try (var out = new GZIPOutputStream(Files.newOutputStream(compressed))) {
+      out.write(new byte[1 << 20]);
+    }
+    assertFails("is a gzip file", "volume", "import", "disk", compressed);
+  }
+
+  @Test
+  void internalSnapshotsAreLeftOutOnlyOnRequest() {
+    var image = create("disk.qcow2", "qcow2", "1M", "-P 1 0 4k");
+    qemuImg("snapshot", "-c", "monday", image);
+
+    assertFails("has 1 internal snapshot", "volume", "import", "disk", image);
+    lumeo("volume", "import", "disk", image, "--discard-snapshots").expectSuccess();
   }
 
   @Test
   void cloudImagesAreRecognizedByTheirHeader() throws IOException {
     var disk = new byte[1 << 20];
     var raw = Files.write(directory.resolve("raw.img"), disk);
-    assertFails("--format raw or --format qcow2", "volume", "import", "disk", raw);
+    assertFails("--format raw", "volume", "import", "disk", raw);
     ByteBuffer.wrap(disk).putShort(510, (short) 0x55aa);
     Files.write(raw, disk);
     var qcow2 = directory.resolve("cloud.img");

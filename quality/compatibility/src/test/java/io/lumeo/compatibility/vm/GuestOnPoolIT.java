@@ -3,7 +3,6 @@ package io.lumeo.compatibility.vm;
 import static io.lumeo.compatibility.vm.LibvirtDaemon.QEMU_GROUP;
 import static io.lumeo.compatibility.vm.LibvirtDaemon.QEMU_USER;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.compatibility.EncryptedVolumeScenario;
@@ -111,25 +110,20 @@ class GuestOnPoolIT {
     assertThat(guest.state()).isEqualTo("running (booted)");
   }
 
-  /// Shows what the prefix of the export name prevents.
   @Test
   @Nightly
-  void withoutThePrefixAKilledServerLosesUnflushedWrites() throws IOException {
+  void guestWithThePlainExportNameLosesNothingEither() throws IOException {
     lumeo.run("volume", "create", "plain", "2G").expectSuccess();
     lumeo.run("volume", "grant", "plain", "--user", QEMU_USER).expectSuccess();
-    try (var unsafe = libvirt.boot("unsafe", disk("plain").replace("reconnect/", ""))) {
-      unsafe.startWorkload("vda");
-      assertThatThrownBy(
-              () -> {
-                for (int round = 0; round < 3; round++) {
-                  unsafe.awaitWrites("vda", 100);
-                  lumeo.kill();
-                  lumeo.close();
-                  lumeo = LumeoUpProcess.in(directory.resolve("pool"));
-                }
-                unsafe.verifyWorkload("vda");
-              })
-          .hasMessageContaining("FAILED to verify");
+    try (var plain = libvirt.boot("plain", disk("plain").replace("reconnect/", ""))) {
+      plain.startWorkload("vda");
+      for (int round = 0; round < 3; round++) {
+        plain.awaitWrites("vda", 100);
+        lumeo.kill();
+        lumeo.close();
+        lumeo = LumeoUpProcess.in(directory.resolve("pool"));
+      }
+      plain.verifyWorkload("vda");
     }
   }
 

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The holders of a pool's volume, with QEMU's NBD client as the guest. `HolderModelTest` has the
 /// random sequences.
@@ -160,6 +162,67 @@ class VolumeHoldersIT {
     }
   }
 
+  @Test
+  void guestWithThePlainNameFindsItsUnflushedWritesAfterAKill() throws IOException {
+    try (var guest = new Guest("vol0")) {
+      for (int value = 1; value <= 3; value++) {
+        assertThat(guest.run("write -P %d %dM 4k".formatted(value, value))).contains("wrote");
+        restart();
+        assertThat(guest.run("read -P %d %dM 4k".formatted(value, value))).contains("read 4096");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"vol0", "reconnect/vol0"})
+  void guestWaitsForItsVolumeWhileAnotherPoolIsServedOnItsSocket(String export) throws Exception {
+    var pool = directory.resolve("pool");
+    try (var other = LumeoUpProcess.in(directory.resolve("other"));
+        var guest = new Guest(export)) {
+      other.kill();
+      assertThat(guest.write(1)).isTrue();
+      server.kill();
+      swap(pool, directory.resolve("other"));
+      server = server.restart();
+
+      var read =
+          CompletableFuture.supplyAsync(
+              () -> guest.run("read -P 1 0 4k"), Thread::startVirtualThread);
+      server.awaitLogged("is not the volume that process");
+      assertThat(read).isNotDone();
+
+      server.kill();
+      swap(pool, directory.resolve("other"));
+      server = server.restart();
+      assertThat(read.get()).contains("read 4096");
+    }
+  }
+
+  @Test
+  void virtualMachineWithThePlainNameHoldsItsVolumeWhileTheServerIsDown() {
+    try (var machine =
+        ExternalTool.named("qemu-system-x86_64")
+            .start(
+                "-machine",
+                "none",
+                "-display",
+                "none",
+                "-drive",
+                "if=none,format=raw,file=" + uri("vol0"))) {
+      machine.await(() -> lumeo("volume show vol0").stdout().contains("(guest)"));
+      server.kill();
+
+      assertThat(lumeo("snapshot rollback vol0@s -y").expectExit(7).stderr())
+          .contains("/%d (guest)".formatted(machine.pid()));
+    }
+  }
+
+  private void swap(Path one, Path other) throws IOException {
+    var aside = Files.move(one, directory.resolve("aside"));
+    Files.move(other, one);
+    Files.move(aside, other);
+  }
+
   private void restart() throws IOException {
     server.kill();
     server = server.restart();
@@ -185,6 +248,7 @@ class VolumeHoldersIT {
       process =
           new ProcessBuilder(
                   "qemu-io",
+                  "--cache=writeback",
                   "--image-opts",
                   "driver=nbd,reconnect-delay=600,path=%s,export=%s"
                       .formatted(socket().getPath(), export))

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// A backup must also work from a full or read-only disk, so most updates only warn if they cannot
 /// be saved. Safe for concurrent use by threads and processes.
 public final class BackupCatalog {
+  private static final String POOL = "pool ";
   private static final String FILE = "backup-catalog.json";
   private static final int MAX_BYTES = 256 << 20;
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -77,6 +78,8 @@ public final class BackupCatalog {
   /// @param destinations the IDs of the repositories or pools that are expected at each address
   /// @param verifications by backup ID
   /// @param adoption null if none is pending
+  /// @param originalsDestinations the addresses that only the installation from which this one was
+  ///   copied may write to; null if it is no such copy
   @RecordBuilder
   public record Contents(
       @Nullable StateFingerprint fingerprint,
@@ -87,7 +90,8 @@ public final class BackupCatalog {
       Map<String, SortedSet<String>> destinations,
       Map<String, BackupVerification> verifications,
       List<LastBackup> lastBackups,
-      @OmitIfNull @Nullable PendingAdoption adoption)
+      @OmitIfNull @Nullable PendingAdoption adoption,
+      @OmitIfNull @Nullable List<String> originalsDestinations)
       implements BackupCatalogContentsRecordBuilder.With {
     /// Makes the collections mutable.
     public Contents {
@@ -99,8 +103,30 @@ public final class BackupCatalog {
       lastBackups = new ArrayList<>(lastBackups);
     }
 
+    /// The directories of the pools to which snapshots have been copied.
+    public List<Path> poolDestinations() {
+      return destinations.keySet().stream()
+          .filter(address -> address.startsWith(POOL))
+          .map(address -> Path.of(address.substring(POOL.length())))
+          .toList();
+    }
+
     public PendingAdoption pending() {
       return adoption == null ? PendingAdoption.NONE : adoption;
+    }
+
+    /// Checks that this installation may add backups to a repository, or delete any there.
+    ///
+    /// @throws StorageException.Refused if the repository is its original's
+    public void checkWritable(String address) throws StorageException.Refused {
+      if (originalsDestinations != null && originalsDestinations.contains(address)) {
+        throw new StorageException.Refused(
+            "this is a copy of the pool or machine that backs up to %s".formatted(address),
+            RemedyAction.TRUST_REPOSITORY
+                .of(address)
+                .withInstruction(
+                    "use another repository, or if the original is gone, run '{command}'"));
+      }
     }
 
     /// Whether this installation wrote or has adopted a backup.
@@ -113,10 +139,11 @@ public final class BackupCatalog {
       return owns(backup) || inherited.contains(backup.nonce());
     }
 
-    /// Whether the last verification found a backup damaged.
-    public boolean isDamaged(String backup) {
-      var verification = verifications.get(backup);
-      return verification != null && verification.damaged();
+    /// Whether a backup is marked as damaged, or the last verification found it so and could not
+    /// write to its repository.
+    public boolean isDamaged(VolumeBackup backup) {
+      var verification = verifications.get(backup.id());
+      return backup.damage() != null || (verification != null && verification.damaged());
     }
 
     /// Becomes a new writer, which shares the backups so far with the old one.
@@ -145,6 +172,11 @@ public final class BackupCatalog {
     return store.getRange("config", 0, 4096).map(config -> ResticId.of(config).toString());
   }
 
+  /// The state directory.
+  public Path directory() {
+    return directory;
+  }
+
   /// Reads the catalog. It is empty if there is none that the caller can read.
   public Contents read() throws StorageException {
     if (!Files.isReadable(directory.resolve(FILE))) {
@@ -154,12 +186,15 @@ public final class BackupCatalog {
       var contents =
           JsonRecordMapper.fromStoredTree(
               Json.read("it", trusted.read(FILE, MAX_BYTES)), Contents.class);
-      if (contents.fingerprint != null
-          && !StateFingerprint.of(directory).isCopyOf(contents.fingerprint)) {
+      var recorded = contents.fingerprint;
+      var here = StateFingerprint.of(directory);
+      if (recorded != null && !here.isCopyOf(recorded)) {
         return contents;
       }
 
-      return contents.fork();
+      return recorded != null
+          ? contents.fork().withOriginalsDestinations(List.copyOf(contents.destinations.keySet()))
+          : contents.fork();
     } catch (InvalidJsonException e) {
       warnings.accept(
           "ignoring the damaged file %s: %s".formatted(directory.resolve(FILE), e.getMessage()));
@@ -203,6 +238,22 @@ public final class BackupCatalog {
       ids.add(id);
       contents.destinations.put(address, ids);
     });
+  }
+
+  /// Lets a copied installation [write][Contents#checkWritable] to its original's repository.
+  public void takeOver(String address) throws StorageException {
+    update(contents ->
+        contents.originalsDestinations == null
+            ? contents
+            : contents.withOriginalsDestinations(
+                contents.originalsDestinations.stream()
+                    .filter(it -> !it.equals(address))
+                    .toList()));
+  }
+
+  /// The address under which the pool in a directory is [remembered][#remember].
+  public static String poolAddress(Path directory) {
+    return POOL + directory.toAbsolutePath().normalize();
   }
 
   /// Assigns the version of a new backup, and owns it before it exists, so that a crash leaves no
@@ -311,7 +362,16 @@ public final class BackupCatalog {
 
   private static Contents empty() {
     return new Contents(
-        null, randomId(), Map.of(), Map.of(), new TreeSet<>(), Map.of(), Map.of(), List.of(), null);
+        null,
+        randomId(),
+        Map.of(),
+        Map.of(),
+        new TreeSet<>(),
+        Map.of(),
+        Map.of(),
+        List.of(),
+        null,
+        null);
   }
 
   private static String randomId() {

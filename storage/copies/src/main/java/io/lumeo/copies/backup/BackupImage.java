@@ -11,10 +11,12 @@ import io.lumeo.common.text.UnitFormat;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The content of one backup. Thread-safe.
 public final class BackupImage {
@@ -24,6 +26,7 @@ public final class BackupImage {
   private final BlobReader blobs;
   private final ImageMetadata metadata;
   private final SlotTable table;
+  private final AtomicBoolean isMarked = new AtomicBoolean();
 
   private BackupImage(
       VolumeBackup backup, BlobReader blobs, ImageMetadata metadata, SlotTable table) {
@@ -42,12 +45,15 @@ public final class BackupImage {
     return open(BlobReader.open(repository, progress), backup);
   }
 
-  /// Like [#open], but derives the layout from the list of blobs if `lumeo.json` is damaged.
+  /// Like [#open], but derives the layout from the list of blobs if `lumeo.json` is damaged, and
+  /// reads everything if nothing says where the wrong data is.
   ///
   /// @throws Damaged if the list is missing or damaged
   public static BackupImage openForSalvage(
-      ResticRepository repository, VolumeBackup backup, ProgressMonitor progress)
+      ResticRepository repository, VolumeBackup marked, ProgressMonitor progress)
       throws StorageException {
+    var mark = marked.damage();
+    var backup = mark != null && mark.isOfUnknownRanges() ? marked.withDamage(null) : marked;
     var blobs = BlobReader.open(repository, progress);
     try {
       return open(blobs, backup);
@@ -103,6 +109,20 @@ public final class BackupImage {
     }
   }
 
+  /// Saves the blobs of an image's holes and metadata, and returns the files that [#open] reads.
+  static List<TreeNode> saveFiles(
+      SnapshotWriter writer, String volume, SlotTable table, ImageMetadata metadata)
+      throws StorageException {
+    for (int length : table.holeLengths()) {
+      writer.save(new byte[length], _ -> {});
+    }
+    var json = Json.write(metadata);
+    writer.save(json, _ -> {});
+    return List.of(
+        TreeNode.file(volume + SUFFIX, metadata.sizeBytes(), table.toContent()),
+        TreeNode.file(ImageMetadata.FILE, json.length, List.of(ResticId.of(json))));
+  }
+
   public VolumeBackup backup() {
     return backup;
   }
@@ -126,6 +146,11 @@ public final class BackupImage {
 
   /// Downloads and verifies a slot.
   byte[] read(int slot) throws StorageException {
+    var damage = backup.damage();
+    var range = new VolumeRange(layout().offset(slot), layout().lengthBytes(slot));
+    if (damage != null && damage.mayCover(range)) {
+      throw damage.refusal(backup);
+    }
     try {
       var content = blobs.readData(table.get(slot));
       if (content.length != layout().lengthBytes(slot)) {
@@ -134,6 +159,9 @@ public final class BackupImage {
       }
       return content;
     } catch (Damaged e) {
+      if (!isMarked.getAndSet(true)) {
+        BackupDamage.recordObjects(blobs.repository(), backup, false);
+      }
       throw damaged(backup, e);
     }
   }

@@ -37,7 +37,7 @@ public record BackupListing(
     var listing = repository.snapshots();
     return new BackupListing(
         repository.name(),
-        backupsIn(listing.snapshots()),
+        backupsIn(repository, listing.snapshots()),
         listing.snapshots().stream()
             .filter(snapshot -> VolumeBackup.of(snapshot).isEmpty())
             .toList(),
@@ -45,8 +45,13 @@ public record BackupListing(
         repository.now());
   }
 
-  static List<VolumeBackup> backupsIn(List<ResticSnapshot> snapshots) {
-    return snapshots.stream().flatMap(snapshot -> VolumeBackup.of(snapshot).stream()).toList();
+  static List<VolumeBackup> backupsIn(ResticRepository repository, List<ResticSnapshot> snapshots)
+      throws StorageException {
+    var damage = BackupDamage.readAll(repository);
+    return snapshots.stream()
+        .flatMap(snapshot -> VolumeBackup.of(snapshot).stream())
+        .map(backup -> backup.withDamage(damage.get(backup.treeId())))
+        .toList();
   }
 
   /// The listing with only some of its backups.

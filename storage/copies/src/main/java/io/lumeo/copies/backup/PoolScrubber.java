@@ -1,54 +1,64 @@
 package io.lumeo.copies.backup;
 
-import static io.lumeo.storage.content.MappedRange.UNIT_BYTES;
-
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.ChecksumStatus;
+import io.lumeo.storage.content.VerifiedStep;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Scrubs one pool: compares every snapshot that has a backup with that backup's checksums, and
-/// reads the remaining data. Data that a volume's snapshots share is read once. For one use.
+/// Scrubs one pool, and repairs it. For one use.
+///
+/// A pool with checksums verifies its data itself. Backups are needed only for a repair, and as the
+/// reference for data whose checksums are missing or were computed after it was written.
 public final class PoolScrubber {
-  private static final int UNITS_PER_READ = 512;
+  private static final VerifiedStep NOTHING_READ = new VerifiedStep(null, 0, 0, 0, 0);
 
   private final StorageSystem system;
   private final Pool pool;
   private final ScrubMode mode;
+  private final SnapshotCopier.ChangeApplier applier;
+  private final RateLimiter limiter;
   private final ProgressMonitor progress;
   private final SnapshotScrubber scrubber;
-  private final Set<String> compared = new HashSet<>();
+  private final DamageTracker tracker;
 
-  /// The [units][io.lumeo.storage.content.MappedRange#UNIT_BYTES] of the pool's data that were
-  /// compared.
-  private final BitSet covered = new BitSet();
+  /// Why sources could not be used. That matters only if they were needed.
+  private final LinkedHashSet<String> sourceErrors = new LinkedHashSet<>();
 
-  /// Those of them that equal a backup.
-  private final BitSet intact = new BitSet();
+  /// The damage that the last attempt has left.
+  private List<List<VolumeRange>> unhealed = List.of();
 
-  private @Nullable BackupImage previous;
+  /// Null until they are needed.
+  private @Nullable List<Source> backups;
 
-  record Source(VolumeBackup backup, BlobReader blobs) {}
-
-  private interface UnitVisitor {
-    void visit(int slot, int dataUnit);
+  /// What a run reads.
+  public enum Scope {
+    /// All data.
+    FULL,
+    /// The same, but nobody is there to check the older data that a refill may bring back.
+    SCHEDULED,
+    /// Like [#SCHEDULED], from where the checksums are missing.
+    MISSING_CHECKSUMS,
+    /// Nothing: it only repairs what the pool has recorded as unreadable.
+    KNOWN_DAMAGE
   }
+
+  record Source(VolumeBackup backup, ResticRepository repository, BlobReader blobs) {}
 
   /// @param limiter limits the reads from the pool
   /// @throws StorageException.Unsupported if the pool does not support the mode
@@ -64,9 +74,12 @@ public final class PoolScrubber {
     this.system = system;
     this.pool = pool;
     this.mode = mode;
+    this.applier = applier;
+    this.limiter = limiter;
     this.progress = progress;
     scrubber =
         new SnapshotScrubber(system, pool.uuid(), applier, mode.repairs(), limiter, progress);
+    tracker = scrubber.tracker;
   }
 
   /// Checks that a pool can be scrubbed in a mode.
@@ -75,7 +88,7 @@ public final class PoolScrubber {
   public static void checkSupported(Pool pool, ScrubMode mode) throws StorageException.Unsupported {
     if (!pool.supports(StorageCapability.SCRUB)) {
       throw new StorageException.Unsupported(
-          "cannot scrub %s: only Lumeo pools and LVM thin pools are compared with their backups; LumeoFS and Ceph scrub their data themselves"
+          "cannot scrub %s: only Lumeo pools and LVM thin pools can be scrubbed; LumeoFS and Ceph scrub their data themselves"
               .formatted(pool.name()));
     }
     if (mode.repairs() && !pool.supports(StorageCapability.REPAIR_DATA)) {
@@ -85,235 +98,159 @@ public final class PoolScrubber {
     }
   }
 
-  /// Runs the scrub. A repository or backup that cannot be read is reported and skipped.
+  /// Runs the scrub. A source that is needed but cannot be read is reported and skipped.
   ///
-  /// @param unavailable why other repositories could not be opened
   /// @throws StorageException if the pool is inaccessible, or the scrub is stopped
-  public ScrubReport run(List<ResticRepository> repositories, List<String> unavailable)
-      throws StorageException {
-    scrubber.errors.addAll(unavailable);
-    var tracker = scrubber.tracker;
+  public ScrubReport run(Scope scope, ScrubSources sources) throws StorageException {
+    tracker.addRecorded();
+    healNewDamage(sources);
+    var sweep = sweep(scope, sources);
     tracker.recheck();
-    var sources = sources(repositories);
-    if (mode.repairs()) {
-      new LostRangeRefiller(
-              system, pool.unitBytes(), scrubber, sources, scrubber.errors.isEmpty(), progress)
-          .run();
+    var comparison = new BackupComparison(system, pool, scrubber, progress);
+    if (scope != Scope.KNOWN_DAMAGE && needsComparison(sources)) {
+      compare(scope, sources, comparison);
     }
-    var bySnapshot =
-        sources.stream().collect(Collectors.groupingBy(source -> source.backup().snapshotUuid()));
-    for (var snapshot :
-        tracker.volumes().stream()
-            .filter(Volume::isSnapshot)
-            .sorted(
-                Comparator.comparing(SnapshotCopier::originOf)
-                    .thenComparing(SnapshotCopier::takenAt))
-            .toList()) {
-      for (var uuid : SnapshotScrubber.sourcesOf(snapshot)) {
-        for (var source : bySnapshot.getOrDefault(uuid, List.of())) {
-          if (SnapshotScrubber.isComparable(snapshot, source.backup())) {
-            scrub(snapshot, source);
-          }
-        }
-      }
-    }
-    if (mode == ScrubMode.REPAIR_COPIES) {
-      repairCopies(sources);
-    }
-    readUncovered();
     tracker.addRecorded();
     var affected = tracker.affected();
+    if (mode.repairs() && affected.stream().anyMatch(volume -> !volume.damaged().isEmpty())) {
+      scrubber.errors.addAll(sourceErrors);
+    }
     if (mode == ScrubMode.ACCEPT) {
       tracker.accept(scrubber.differing);
     }
-    var inventory = system.basicInventory();
-    long coveredBytes = (long) covered.cardinality() * UNIT_BYTES;
+    long usedBytes = scope == Scope.KNOWN_DAMAGE ? 0 : pool.data().usedBytes();
+    long checkedBytes = sweep.verifiedBytes() + sweep.damagedBytes();
+    // The two may overlap, so only the larger is certain.
+    long coveredBytes = Math.max(checkedBytes, comparison.coveredBytes());
+    boolean isAllChecked =
+        hasChecksums() && scope != Scope.MISSING_CHECKSUMS && sweep.uncheckedBytes() == 0;
     return new ScrubReport(
         system.name(),
-        inventory.nameOf(pool),
+        system.basicInventory().nameOf(pool),
         mode,
         pool.supports(StorageCapability.REPAIR_DATA),
-        compared.size(),
+        comparison.snapshots(),
         coveredBytes,
-        Math.max(0, pool.data().usedBytes() - coveredBytes),
+        isAllChecked ? 0 : Math.max(0, usedBytes - coveredBytes),
+        sweep.unlistedBytes(),
         affected,
         List.copyOf(scrubber.damagedBackups),
         List.copyOf(scrubber.modified),
         List.copyOf(scrubber.errors));
   }
 
-  /// Data without a checksum can still turn out to be unreadable.
-  private void readUncovered() throws StorageException {
-    var read = (BitSet) covered.clone();
-    long doneBytes = (long) read.cardinality() * UNIT_BYTES;
-    for (var volume : scrubber.tracker.volumes()) {
-      try {
-        var units = new BitSet();
-        system
-            .scrub()
-            .mappings(
-                volume.uuid(),
-                new VolumeRange(0, Math.clamp(volume.sizeBytes(), 1, ImageLayout.MAX_SIZE_BYTES)),
-                mapped -> {
-                  for (long at = mapped.offset();
-                      at < Math.min(mapped.end(), volume.sizeBytes());
-                      at += UNIT_BYTES) {
-                    int unit =
-                        Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES);
-                    if (!read.get(unit)) {
-                      read.set(unit);
-                      units.set(Math.toIntExact(at / UNIT_BYTES));
-                    }
-                  }
-                });
-        var batches =
-            units.stream()
-                .mapToObj(unit -> new VolumeRange((long) unit * UNIT_BYTES, UNIT_BYTES))
-                .gather(Gatherers.windowFixed(UNITS_PER_READ))
-                .iterator();
-        while (batches.hasNext()) {
-          var ranges = VolumeRange.normalize(batches.next(), volume.sizeBytes());
-          var unreadable = scrubber.findUnreadable(volume, ranges);
-          // A pool that counts errors has recorded them itself.
-          if (!unreadable.isEmpty() && pool.ioErrors() == null) {
-            scrubber.tracker.locate(volume, unreadable);
-          }
-          doneBytes += VolumeRange.totalBytes(ranges);
-          progress.report(
-              "read the data without a backup",
-              doneBytes,
-              Math.max(doneBytes, pool.data().usedBytes()));
-        }
-      } catch (StorageException.NotFound | StorageException.Unsupported _) {
-        // It was deleted, or its system cannot list its mappings.
+  private VerifiedStep sweep(Scope scope, ScrubSources sources) throws StorageException {
+    if (!hasChecksums() || scope == Scope.KNOWN_DAMAGE) {
+      return NOTHING_READ;
+    }
+    long offset = scope == Scope.MISSING_CHECKSUMS ? checksumsOf(pool).resumeOffset() : 0;
+    var totals =
+        new ChecksumSweep(system, pool, limiter, progress)
+            .run(offset, () -> healNewDamage(sources));
+    tracker.addRecorded();
+    return totals;
+  }
+
+  /// Costs little in a healthy pool, and tries nothing twice.
+  private void healNewDamage(ScrubSources sources) throws StorageException {
+    if (mode.repairs() && hasChecksums() && !isHealthy() && !unreadable().equals(unhealed)) {
+      tracker.addRecorded();
+      heal(sources);
+      unhealed = unreadable();
+    }
+  }
+
+  private boolean isHealthy() throws StorageException {
+    return system.inventory(InventoryScope.POOLS).pools().stream()
+        .allMatch(one -> one.health().isOk());
+  }
+
+  private List<List<VolumeRange>> unreadable() throws StorageException {
+    return tracker.volumes().stream()
+        .map(VolumeDamage::unreadableIn)
+        .filter(ranges -> !ranges.isEmpty())
+        .distinct()
+        .toList();
+  }
+
+  /// Takes the cheapest sources first, and opens none that it does not need.
+  private void heal(ScrubSources sources) throws StorageException {
+    // The pool's own damaged snapshots are among the sources, so their errors say nothing new.
+    new DataHealer(system, tracker, _ -> {}, progress).healFromPool();
+    var healer = new DataHealer(system, tracker, sourceErrors::add, progress);
+    if (!healer.isDone()) {
+      healer.healFromBackups(backups(sources));
+    }
+    if (!healer.isDone()) {
+      for (var other : sources.systems(sourceErrors::add)) {
+        healer.healFromVolumes(other);
       }
     }
   }
 
-  private List<Source> sources(List<ResticRepository> repositories)
-      throws StorageException.Cancelled {
-    var sources = new ArrayList<Source>();
-    for (var repository : repositories) {
+  private boolean needsComparison(ScrubSources sources) throws StorageException {
+    return sources.asksForComparison()
+        || currentChecksums().state() != ChecksumStatus.State.COMPLETE
+        || tracker.volumes().stream().anyMatch(VolumeDamage::returnsWrongData);
+  }
+
+  private void compare(Scope scope, ScrubSources sources, BackupComparison comparison)
+      throws StorageException {
+    var all = backups(sources);
+    scrubber.errors.addAll(sourceErrors);
+    if (mode.repairs() && scope == Scope.FULL) {
+      new LostRangeRefiller(
+              system, pool.unitBytes(), scrubber, all, scrubber.errors.isEmpty(), progress)
+          .run();
+    }
+    comparison.compare(all);
+    if (mode == ScrubMode.REPAIR_COPIES) {
+      comparison.repairCopies(all);
+    }
+    if (!hasChecksums()) {
+      comparison.readUncovered();
+    }
+    if (sources.areWritable()) {
+      new WrongSourceMarker(tracker, applier, scrubber.errors::add)
+          .mark(all, scrubber.wrongBackups, sources);
+      if (hasChecksums() && scrubber.errors.isEmpty() && !sources.asksForComparison()) {
+        system.scrub().confirmChecksums(pool.uuid());
+      }
+    }
+  }
+
+  /// Returns the backups of all repositories, oldest first.
+  private List<Source> backups(ScrubSources sources) throws StorageException {
+    if (backups != null) {
+      return backups;
+    }
+    var found = new ArrayList<Source>();
+    for (var repository : sources.repositories(sourceErrors::add)) {
       try {
         var listing = BackupListing.read(repository);
-        scrubber.errors.addAll(listing.unreadable().values());
+        sourceErrors.addAll(listing.unreadable().values());
         var blobs = BlobReader.open(repository, progress);
-        listing.backups().forEach(backup -> sources.add(new Source(backup, blobs)));
+        listing.backups().forEach(backup -> found.add(new Source(backup, repository, blobs)));
       } catch (StorageException.Cancelled stopped) {
         throw stopped;
       } catch (StorageException failure) {
-        scrubber.errors.add(failure.getMessage());
+        sourceErrors.add(failure.getMessage());
       }
     }
-    sources.sort(Comparator.comparingLong(source -> source.backup().version().depth()));
-    return sources;
+    found.sort(Comparator.comparingLong(source -> source.backup().version().depth()));
+    backups = found;
+    return found;
   }
 
-  private void scrub(Volume snapshot, Source source) throws StorageException {
-    try {
-      scrub(snapshot, BackupImage.open(source.blobs(), source.backup()));
-      compared.add(snapshot.uuid());
-    } catch (StorageException.NotFound _) {
-      // Retention has deleted the snapshot meanwhile.
-    } catch (StorageException.Damaged failure) {
-      scrubber.errors.add(failure.getMessage());
-    }
+  private boolean hasChecksums() {
+    return checksumsOf(pool).state() != ChecksumStatus.State.UNAVAILABLE;
   }
 
-  private void scrub(Volume snapshot, BackupImage image) throws StorageException {
-    var table = image.table();
-    var unmapped = table.dataSlots();
-    var slots = new BitSet();
-    var disputed = new BitSet();
-    forEachUnit(
-        snapshot,
-        image,
-        (slot, unit) -> {
-          unmapped.clear(slot);
-          if (!intact.get(unit)) {
-            slots.set(slot);
-          } else if (!hasPreviousChecksum(table, slot)) {
-            (repeatsPrevious(image) ? disputed : slots).set(slot);
-          }
-        });
-    if (!disputed.isEmpty()) {
-      scrubber.reportDamaged(image.backup());
-    }
-    slots.or(unmapped);
-    var result = scrubber.compare(snapshot, image, slots);
-    forEachUnit(
-        snapshot,
-        image,
-        (slot, unit) -> {
-          if (slots.get(slot)) {
-            intact.set(unit, result.intact().get(slot));
-          }
-          if (result.intact().get(slot) || result.damaged().get(slot)) {
-            covered.set(unit);
-          }
-        });
-    if (disputed.isEmpty()) {
-      previous = image;
-    }
-    scrubber.checkBackup(snapshot, image, slot -> !slots.get(slot) || result.intact().get(slot));
+  private ChecksumStatus currentChecksums() throws StorageException {
+    return checksumsOf(system.basicInventory().pool(pool.uuid()).orElse(pool));
   }
 
-  /// Whether this is a later backup of the same snapshot. Where it disagrees with both the earlier
-  /// one and the disk, it was misread.
-  private boolean repeatsPrevious(BackupImage image) {
-    return previous != null
-        && previous.backup().snapshotUuid().equals(image.backup().snapshotUuid())
-        && previous.layout().equals(image.layout());
-  }
-
-  private boolean hasPreviousChecksum(SlotTable table, int slot) {
-    return previous != null
-        && slot < previous.layout().slots()
-        && previous.table().get(slot).equals(table.get(slot));
-  }
-
-  private void forEachUnit(Volume snapshot, BackupImage image, UnitVisitor visitor)
-      throws StorageException {
-    var layout = image.layout();
-    system
-        .scrub()
-        .mappings(
-            snapshot.uuid(),
-            new VolumeRange(0, layout.sizeBytes()),
-            mapped -> {
-              for (long at = mapped.offset();
-                  at < Math.min(mapped.end(), layout.sizeBytes());
-                  at += UNIT_BYTES) {
-                visitor.visit(
-                    layout.slotAt(at),
-                    Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES));
-              }
-            });
-  }
-
-  /// The snapshot in which the damage was found may be gone, so this tries every backup of the
-  /// damaged volumes and their ancestors.
-  private void repairCopies(List<Source> sources) throws StorageException {
-    var tracker = scrubber.tracker;
-    var inventory = system.basicInventory();
-    for (var volume : tracker.volumes()) {
-      var lineage = new HashSet<String>();
-      var uuid = volume.uuid();
-      while (!tracker.marks(volume).isEmpty() && lineage.add(uuid)) {
-        uuid = inventory.volume(uuid).map(SnapshotCopier::originOf).orElse(uuid);
-      }
-      for (var source : sources.reversed()) {
-        var backup = source.backup();
-        if (!tracker.marks(volume).isEmpty()
-            && (lineage.contains(backup.volumeUuid()) || lineage.contains(backup.snapshotUuid()))) {
-          try {
-            scrubber.repairCopies(volume, BackupImage.open(source.blobs(), backup));
-          } catch (StorageException.Damaged failure) {
-            scrubber.errors.add(failure.getMessage());
-          }
-          tracker.recheck();
-        }
-      }
-    }
+  private static ChecksumStatus checksumsOf(Pool pool) {
+    return Objects.requireNonNullElse(pool.checksums(), ChecksumStatus.UNAVAILABLE);
   }
 }

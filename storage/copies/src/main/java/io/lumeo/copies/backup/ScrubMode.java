@@ -4,7 +4,7 @@ package io.lumeo.copies.backup;
 public enum ScrubMode {
   /// Records it.
   CHECK,
-  /// Rewrites the damaged blocks of backed-up snapshots, for all volumes that share them.
+  /// Rewrites damaged data from backups and copies, for all volumes that share it.
   REPAIR,
   /// Also rewrites identical damage in blocks that were written later. Copy-on-write puts it there,
   /// but a client might also have written these very bytes.

@@ -4,14 +4,15 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
 
-/// The result of comparing a pool with the checksums in its backups. Shared data counts once in the
-/// sizes.
+/// The result of a scrub. Shared data counts once in the sizes.
 ///
 /// @param pool its name
 /// @param repairable whether the pool can be repaired in place
-/// @param snapshots the number of snapshots that were compared
-/// @param coveredBytes the pool's data that was compared
+/// @param snapshots the number of snapshots that were compared with their backups
+/// @param coveredBytes the pool's data that was checked, against its own checksums or a backup
 /// @param uncoveredBytes the rest of its data, which has no checksum and was only read
+/// @param unlistedBytes further damage, which is listed once some of `affected` is repaired or
+///   accepted
 /// @param affected the volumes and snapshots that have or had damage
 /// @param damagedBackups the backups that were made from damaged data
 /// @param modified the snapshots that differ from their backups where they may have been written
@@ -24,6 +25,7 @@ public record ScrubReport(
     int snapshots,
     long coveredBytes,
     long uncoveredBytes,
+    long unlistedBytes,
     List<AffectedVolume> affected,
     List<String> damagedBackups,
     List<String> modified,
@@ -41,24 +43,47 @@ public record ScrubReport(
 
   /// Whether damage remains that has not been accepted.
   public boolean hasDamage() {
-    return mode != ScrubMode.ACCEPT
-        && affected.stream().anyMatch(volume -> !volume.damaged().isEmpty());
+    return unlistedBytes > 0
+        || (mode != ScrubMode.ACCEPT
+            && affected.stream().anyMatch(volume -> !volume.damaged().isEmpty()));
   }
 
   /// Summarizes the result in one line.
   public String summary() {
-    long damaged = affected.stream().filter(volume -> !volume.damaged().isEmpty()).count();
-    return "compared %s in %s, %s not covered and only read; %s"
+    return "verified %s%s; %s"
         .formatted(
             HumanFormat.bytes(coveredBytes),
-            HumanFormat.count(snapshots, "snapshot"),
-            HumanFormat.bytes(uncoveredBytes),
-            affected.isEmpty()
-                ? "no damage found"
-                : "volumes and snapshots: %d %s, %d repaired"
-                    .formatted(
-                        damaged,
-                        mode == ScrubMode.ACCEPT ? "accepted" : "damaged",
-                        affected.size() - damaged));
+            uncoveredBytes == 0
+                ? ""
+                : ", but not %s that had no checksums".formatted(HumanFormat.bytes(uncoveredBytes)),
+            outcome());
+  }
+
+  /// Says what was found and repaired.
+  public String outcome() {
+    return unlistedBytes == 0
+        ? listedOutcome()
+        : "%s; another %s is damaged, so scrub again when these are repaired or accepted"
+            .formatted(listedOutcome(), HumanFormat.bytes(unlistedBytes));
+  }
+
+  private String listedOutcome() {
+    long damaged = affected.stream().filter(volume -> !volume.damaged().isEmpty()).count();
+    return affected.isEmpty() && unlistedBytes == 0
+        ? cleanResult()
+        : "volumes and snapshots: %d %s, %d repaired"
+            .formatted(
+                damaged,
+                mode == ScrubMode.ACCEPT ? "accepted" : "damaged",
+                affected.size() - damaged);
+  }
+
+  private String cleanResult() {
+    if (uncoveredBytes == 0) {
+      return "no damage found";
+    }
+    return coveredBytes == 0
+        ? "all of it is readable"
+        : "the verified part is intact, and the rest is readable";
   }
 }

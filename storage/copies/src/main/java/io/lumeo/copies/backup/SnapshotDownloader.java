@@ -135,7 +135,8 @@ public final class SnapshotDownloader {
   /// @throws StorageException.OutOfSpace if it does not fit; thrown before the pool is full
   public SnapshotCopyResult download(String name, SnapshotCopier.ChangeApplier applier)
       throws StorageException {
-    var damage = scrubInstances(applier);
+    checkNoWrongData();
+    var damage = backup.hasWrongData() ? List.<String>of() : scrubInstances(applier);
     var result = restore(name, applier);
     return new SnapshotCopyResult(
         result.volume(),
@@ -144,6 +145,13 @@ public final class SnapshotDownloader {
         result.base(),
         result.unchanged(),
         Stream.concat(damage.stream(), result.warnings().stream()).toList());
+  }
+
+  private void checkNoWrongData() throws Damaged {
+    var damage = backup.damage();
+    if (damage != null && backup.hasWrongData() && !isSalvaging) {
+      throw withSalvageHint(damage.refusal(backup));
+    }
   }
 
   /// Compares the pool's own instances of the snapshot with the backup, and describes their damage.
@@ -200,6 +208,9 @@ public final class SnapshotDownloader {
                     VolumeTags.content(identity(backup.tree()))));
     Optional.ofNullable(image.metadata().luksHeaderBytes())
         .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
+    if (backup.crashConsistent()) {
+      tags.add(VolumeTags.CRASH_CONSISTENT);
+    }
     if (isRecovering) {
       tags.add(VolumeTags.RECOVERY_BASE);
     }
@@ -238,7 +249,12 @@ public final class SnapshotDownloader {
       throws StorageException {
     isSalvaging = true;
     try {
-      return new RestoredSnapshot(download(name, applier), layout.rangesOf(lostSlots));
+      var restored = download(name, applier);
+      var damage = backup.damage();
+      return new RestoredSnapshot(
+          restored,
+          VolumeRange.union(
+              layout.rangesOf(lostSlots), damage == null ? List.of() : damage.ranges()));
     } finally {
       isSalvaging = false;
     }
@@ -252,6 +268,7 @@ public final class SnapshotDownloader {
   /// @return the bytes downloaded
   public long rehearse(String name, String tag, SnapshotCopier.ChangeApplier applier)
       throws StorageException {
+    checkNoWrongData();
     var slots = image.table().dataSlots();
     targetSpace.check(layout.rangesOf(slots));
     // Without the source's UUIDs, no copy or policy takes it for one of the volume's snapshots.
@@ -518,13 +535,17 @@ public final class SnapshotDownloader {
       return Optional.of(image.read(slot));
     } catch (Damaged e) {
       if (!isSalvaging) {
-        throw new Damaged(
-            e.problem().detail() + "; --salvage restores the rest",
-            e,
-            e.problem().remedies().toArray(Remedy[]::new));
+        throw withSalvageHint(e);
       }
       return Optional.empty();
     }
+  }
+
+  private static Damaged withSalvageHint(Damaged damage) {
+    return new Damaged(
+        damage.problem().detail() + "; --salvage restores the rest",
+        damage,
+        damage.problem().remedies().toArray(Remedy[]::new));
   }
 
   private static byte[] read(VolumeRangeChannel channel, long position, int length)

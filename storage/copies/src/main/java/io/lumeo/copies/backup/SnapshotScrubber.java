@@ -15,7 +15,6 @@ import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
-import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -48,6 +47,9 @@ final class SnapshotScrubber {
   final Set<String> damagedBackups = new LinkedHashSet<>();
   final Set<String> modified = new LinkedHashSet<>();
 
+  /// Where backups have been found to have wrong data.
+  final Map<VolumeBackup, List<VolumeRange>> wrongBackups = new HashMap<>();
+
   /// The UUIDs of the snapshots that are damaged according to their own backups.
   final Set<String> differing = new HashSet<>();
 
@@ -58,10 +60,6 @@ final class SnapshotScrubber {
 
   /// Many snapshots usually share a difference, which is located only once.
   private final Set<Difference> located = new HashSet<>();
-
-  private interface PoolRead<T> {
-    T run() throws StorageException;
-  }
 
   private record Difference(int slot, ResticId expected, String actual) {}
 
@@ -231,20 +229,8 @@ final class SnapshotScrubber {
     return differences;
   }
 
-  /// Waits after the read for what is left of its time. A wait before it would add to the time of
-  /// the disk, and halve the rate of a disk that is as fast as the limit.
-  private <T> T throttled(List<VolumeRange> ranges, PoolRead<T> read) throws StorageException {
-    if (progress.isCancelled()) {
-      throw new StorageException.Cancelled("the comparison with the backups was stopped");
-    }
-    long deadline = limiter.reserve((int) VolumeRange.totalBytes(ranges));
-    var result = read.run();
-    try {
-      limiter.await(deadline);
-      return result;
-    } catch (InterruptedIOException e) {
-      throw StorageException.withContext("finish the scrub", e);
-    }
+  private <T> T throttled(List<VolumeRange> ranges, ThrottledRead<T> read) throws StorageException {
+    return ThrottledRead.run(limiter, progress, VolumeRange.totalBytes(ranges), read);
   }
 
   /// The slots that a write or a discard may have changed. A restore writes its snapshot, so there
@@ -282,7 +268,7 @@ final class SnapshotScrubber {
       int slot = image.layout().slotAt(mark.range().offset());
       if (differences.stream().anyMatch(difference -> difference.slot() == slot)
           && download(image, mark.range(), mark.damaged()).isPresent()) {
-        reportDamaged(image.backup());
+        reportDamaged(image.backup(), List.of(mark.range()));
         differences.removeIf(
             difference -> difference.slot() == slot || healed.size() >= DamageTracker.MAX_MARKS);
       }
@@ -291,15 +277,22 @@ final class SnapshotScrubber {
 
   /// Reports a backup that equals a snapshot in a slot with known damage.
   void checkBackup(Volume snapshot, BackupImage image, IntPredicate isEqual) {
-    if (tracker.marks(snapshot).stream()
-        .filter(mark -> !mark.good().equals(DamageMark.UNKNOWN))
-        .mapToInt(mark -> image.layout().slotAt(mark.range().offset()))
-        .anyMatch(isEqual)) {
-      reportDamaged(image.backup());
+    var wrong =
+        tracker.marks(snapshot).stream()
+            .filter(mark -> !mark.good().equals(DamageMark.UNKNOWN))
+            .filter(mark -> isEqual.test(image.layout().slotAt(mark.range().offset())))
+            .toList();
+    if (!wrong.isEmpty()) {
+      reportDamaged(image.backup(), DamageMark.ranges(wrong));
     }
   }
 
-  void reportDamaged(VolumeBackup backup) {
+  void reportDamaged(VolumeBackup backup, List<VolumeRange> ranges) {
+    wrongBackups.merge(backup, ranges, VolumeRange::union);
+    listDamaged(backup);
+  }
+
+  void listDamaged(VolumeBackup backup) {
     damagedBackups.add("%s (%s)".formatted(backup.name(), backup.shortId()));
   }
 

@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
@@ -12,7 +11,6 @@ import io.lumeo.copies.objects.ObjectLockRequest;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.SnapshotWriter;
-import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
@@ -32,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Backs up one snapshot of any storage system. Not thread-safe.
@@ -181,8 +180,14 @@ public final class SnapshotUploader {
       if (options.retention() != null) {
         writer.retain(saved, options.retention());
       }
+      var backup = BackupListing.backupsIn(repository, List.of(saved)).getFirst();
+      BackupDamage.recordObjects(repository, backup, true);
+      var damage = backup.damage();
+      if (damage != null && backup.hasWrongData()) {
+        throw damage.refusal(backup);
+      }
       return new UploadResult(
-          VolumeBackup.of(saved).orElseThrow(),
+          backup.withDamage(null),
           readBytes,
           writer.sentBytes(),
           plan.base() == null ? null : plan.base().backup().name(),
@@ -258,7 +263,7 @@ public final class SnapshotUploader {
       throws StorageException {
     var takenAt = SnapshotCopier.takenAt(snapshot);
     var candidates =
-        BackupListing.backupsIn(writer.snapshots()).stream()
+        BackupListing.backupsIn(repository, writer.snapshots()).stream()
             .filter(backup -> isKnown.test(backup.version()) && canBeBase(backup))
             .sorted(
                 Comparator.comparing(backup -> Duration.between(backup.takenAt(), takenAt).abs()))
@@ -280,6 +285,7 @@ public final class SnapshotUploader {
   private boolean canBeBase(VolumeBackup backup) {
     return inventory
         .volume(backup.snapshotUuid())
+        .filter(_ -> !backup.hasWrongData())
         .filter(base -> base.isSnapshot() && base.readOnly() && base.pool().equals(snapshot.pool()))
         .filter(SnapshotUploader::equalsItsBackups)
         .filter(base -> SnapshotCopier.originOf(base).equals(SnapshotCopier.originOf(snapshot)))
@@ -320,26 +326,15 @@ public final class SnapshotUploader {
       SnapshotWriter writer, UploadPlan plan, String volume, @Nullable Provenance provenance)
       throws StorageException {
     var layout = plan.table().layout();
-    for (int length : plan.table().holeLengths()) {
-      writer.save(new byte[length], _ -> {});
-    }
     var metadata =
-        Json.write(
-            new ImageMetadata(
-                ImageMetadata.FORMAT,
-                layout.sizeBytes(),
-                layout.blobBytes(),
-                SectorSizes.ofContent(source, snapshot),
-                plan.unmodifiedBytes(),
-                VolumeTags.luksHeaderBytesIn(snapshot.tags()).orElse(null)));
-    writer.save(metadata, _ -> {});
-    var files =
-        new ArrayList<>(
-            List.of(
-                TreeNode.file(
-                    volume + BackupImage.SUFFIX, layout.sizeBytes(), plan.table().toContent()),
-                TreeNode.file(
-                    ImageMetadata.FILE, metadata.length, List.of(ResticId.of(metadata)))));
+        new ImageMetadata(
+            ImageMetadata.FORMAT,
+            layout.sizeBytes(),
+            layout.blobBytes(),
+            SectorSizes.ofContent(source, snapshot),
+            plan.unmodifiedBytes(),
+            VolumeTags.luksHeaderBytesIn(snapshot.tags()).orElse(null));
+    var files = new ArrayList<>(BackupImage.saveFiles(writer, volume, plan.table(), metadata));
     if (provenance != null) {
       files.add(provenance.manifest().save(writer));
     }
@@ -361,9 +356,9 @@ public final class SnapshotUploader {
     if (options.policy() != null) {
       values.put(VolumeBackup.POLICY, options.policy());
     }
-    if (snapshot.tags().contains(VolumeTags.SALVAGED)) {
-      values.put(VolumeTags.SALVAGED, true);
-    }
+    Stream.of(VolumeTags.SALVAGED, VolumeTags.CRASH_CONSISTENT)
+        .filter(tag -> snapshot.tags().contains(tag))
+        .forEach(tag -> values.put(tag, true));
     var tags = new ArrayList<>(List.of("lumeo"));
     values.forEach((name, value) -> tags.add(name + "=" + value));
     if (options.group() != null) {

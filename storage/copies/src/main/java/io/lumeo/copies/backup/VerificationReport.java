@@ -46,7 +46,8 @@ public record VerificationReport(int verified, long readBytes, List<DamagedObjec
     }
   }
 
-  /// Verifies the selected snapshots; see [RepositoryChecker#check].
+  /// Verifies the selected snapshots, and updates their [marks][BackupDamage]; see
+  /// [RepositoryChecker#check].
   ///
   /// @throws StorageException if the repository is inaccessible or locked exclusively
   public static VerificationReport run(
@@ -57,9 +58,9 @@ public record VerificationReport(int verified, long readBytes, List<DamagedObjec
       throws StorageException {
     var result =
         RepositoryChecker.check(repository, selection, sample, new BackupValidator(), progress);
+    var backups = BackupListing.backupsIn(repository, result.snapshots());
     var names =
-        BackupListing.backupsIn(result.snapshots()).stream()
-            .collect(Collectors.toMap(VolumeBackup::resticId, VolumeBackup::name));
+        backups.stream().collect(Collectors.toMap(VolumeBackup::resticId, VolumeBackup::name));
     var damage = new ArrayList<DamagedObject>();
     for (var object : result.damage()) {
       damage.add(
@@ -70,8 +71,30 @@ public record VerificationReport(int verified, long readBytes, List<DamagedObjec
                   .map(id -> new AffectedBackup(id.toString(), names.get(id)))
                   .toList()));
     }
-    return new VerificationReport(
-        (int) result.snapshots().stream().filter(selection).count(), result.readBytes(), damage);
+    var selected =
+        result.snapshots().stream()
+            .filter(selection)
+            .map(ResticSnapshot::id)
+            .collect(Collectors.toSet());
+    var affected =
+        result.damage().stream()
+            .flatMap(object -> object.affected().stream())
+            .collect(Collectors.toSet());
+    for (var backup : backups) {
+      var id = backup.resticId();
+      if (selected.contains(id) || affected.contains(id)) {
+        BackupDamage.recordObjects(repository, backup, !affected.contains(id));
+      }
+      var mark = backup.damage();
+      if (mark != null && backup.hasWrongData() && selected.contains(id)) {
+        damage.add(
+            new DamagedObject(
+                "snapshots/" + id,
+                "a backup in %s %s".formatted(repository.name(), mark.describe()),
+                List.of(new AffectedBackup(backup.id(), backup.name()))));
+      }
+    }
+    return new VerificationReport(selected.size(), result.readBytes(), damage);
   }
 
   /// The IDs of all affected snapshots.

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// @param group null unless its policy takes snapshots together
 /// @param salvaged whether it was made from a damaged snapshot, and has zeroes for what was
 ///   unreadable
+/// @param crashConsistent whether its volume was in use and not frozen for the snapshot
+/// @param damage null unless it is known to be bad
 @RecordBuilder
 public record VolumeBackup(
     String id,
@@ -51,7 +53,9 @@ public record VolumeBackup(
     @Nullable Long sequence,
     BackupVersion version,
     @Nullable BackupGroup group,
-    boolean salvaged)
+    boolean salvaged,
+    boolean crashConsistent,
+    @Nullable BackupDamage damage)
     implements VolumeBackupRecordBuilder.With {
   static final String VOLUME = "lumeo.volume";
   static final String SNAPSHOT = "lumeo.snapshot";
@@ -68,7 +72,8 @@ public record VolumeBackup(
   private static final Pattern UUID = Pattern.compile("\\w[\\w+.:/-]{0,127}");
   private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
-  /// Reads the tags, and rejects values that are unsafe for a terminal or a volume's tags.
+  /// Reads the tags, and rejects values that are unsafe for a terminal or a volume's tags. Only a
+  /// [BackupListing] has the damage.
   ///
   /// @return empty if the snapshot is not the backup of a volume
   public static Optional<VolumeBackup> of(ResticSnapshot snapshot) {
@@ -98,7 +103,9 @@ public record VolumeBackup(
                   .orElse(null),
               BackupVersion.of(snapshot),
               BackupGroup.of(snapshot).orElse(null),
-              snapshot.tag(VolumeTags.SALVAGED).isPresent()));
+              snapshot.tag(VolumeTags.SALVAGED).isPresent(),
+              snapshot.tag(VolumeTags.CRASH_CONSISTENT).isPresent(),
+              null));
     } catch (NoSuchElementException _) {
       return Optional.empty();
     }
@@ -145,6 +152,15 @@ public record VolumeBackup(
   /// The restic snapshot's ID.
   public ResticId resticId() {
     return ResticId.parse(id).orElseThrow();
+  }
+
+  /// Whether it was made from damaged data.
+  public boolean hasWrongData() {
+    return damage != null && damage.cause() == BackupDamage.Cause.WRONG_DATA;
+  }
+
+  ResticId treeId() {
+    return ResticId.parse(tree).orElseThrow();
   }
 
   /// Replaces the characters that a file name or tag cannot have.

@@ -50,6 +50,10 @@ public final class BlobReader {
     return new BlobReader(repository, new BlobIndex(repository, Mode.UNCHECKED, progress), true);
   }
 
+  public ResticRepository repository() {
+    return repository;
+  }
+
   /// Reads a blob of a file.
   ///
   /// @throws Damaged if it is missing or damaged

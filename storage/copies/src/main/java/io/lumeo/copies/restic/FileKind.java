@@ -10,7 +10,10 @@ enum FileKind {
 
   /// Lumeo's addition, which restic ignores: an empty file says that the pack or index file with
   /// its name is damaged.
-  DAMAGE_MARKER("damaged/", 0);
+  DAMAGE_MARKER("damaged/", 0),
+
+  /// Another addition; see [TreeMarks].
+  TREE_MARK("damaged-backups/", 16 << 20);
 
   final String directory;
   final int maxBytes;

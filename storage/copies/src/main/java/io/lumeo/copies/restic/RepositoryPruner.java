@@ -198,6 +198,7 @@ public final class RepositoryPruner {
     delete(
         FileKind.DAMAGE_MARKER,
         index.markers().stream().filter(id -> !live.containsKey(id)).toList());
+    repository.treeMarks().removeUnused();
     repository.reserveSpace(live.values().stream().mapToLong(Long::longValue).sum());
     if (damagedPack != null) {
       throw new Damaged(

@@ -229,7 +229,13 @@ public final class ResticRepository {
         lock.renewIfDue();
         store.delete(FileKind.SNAPSHOT.key(id));
       }
+      treeMarks().removeUnused();
     }
+  }
+
+  /// The records of damaged snapshots.
+  public TreeMarks treeMarks() {
+    return new TreeMarks(this);
   }
 
   /// Removes the stale locks, or all, and returns their number.
@@ -350,11 +356,15 @@ public final class ResticRepository {
 
   /// Keeps later backups from relying on a pack or an index file.
   void markDamaged(ResticId file) throws StorageException {
+    putEvenIfFull(FileKind.DAMAGE_MARKER.key(file), new byte[0]);
+  }
+
+  void putEvenIfFull(String name, byte[] content) throws StorageException {
     try {
-      store.put(FileKind.DAMAGE_MARKER.key(file), new byte[0]);
+      store.put(name, content);
     } catch (OutOfSpace _) {
       store.reserve(0);
-      store.put(FileKind.DAMAGE_MARKER.key(file), new byte[0]);
+      store.put(name, content);
     }
   }
 

@@ -45,6 +45,29 @@ class BackupCatalogTest {
   }
 
   @Test
+  void aCopyWritesToItsOriginalsRepositoryOnlyAfterTakingItOver() throws Exception {
+    catalog("original").remember("s3://shared", "id");
+    for (var name : List.of("copy", "successor")) {
+      Files.copy(
+          directory.resolve("original/" + FILE),
+          Files.createDirectory(directory.resolve(name)).resolve(FILE));
+    }
+    catalog("copy").remember("s3://own", "other id");
+
+    catalog("original").read().checkWritable("s3://shared");
+    catalog("copy").read().checkWritable("s3://own");
+    assertThatThrownBy(() -> catalog("copy").read().checkWritable("s3://shared"))
+        .isInstanceOf(StorageException.Refused.class);
+    catalog("copy").takeOver("s3://shared");
+    catalog("copy").read().checkWritable("s3://shared");
+
+    Files.move(directory.resolve("original"), directory.resolve("retired"));
+    catalog("retired").read().checkWritable("s3://shared");
+    assertThatThrownBy(() -> catalog("successor").read().checkWritable("s3://shared"))
+        .isInstanceOf(StorageException.Refused.class);
+  }
+
+  @Test
   void anExactCloneIsRecognizedByItsBackups() throws Exception {
     backUp("state");
     var image = Files.readAllBytes(directory.resolve("state/" + FILE));

@@ -35,7 +35,7 @@ class PoolScrubberTest {
   void repairsAllThatShareTheBlock() throws Exception {
     fixture.write(0, 64 * KIB);
     fixture.backUp(fixture.snapshot("tuesday"));
-    assertThat(scrub(ScrubMode.CHECK).summary()).contains("2 snapshots", "no damage found");
+    assertThat(scrub(ScrubMode.CHECK).summary()).isEqualTo("verified 2.06 MiB; no damage found");
     fixture.host.corruptShared(monday.uuid(), MIB);
 
     var found = scrub(ScrubMode.CHECK);
@@ -121,6 +121,6 @@ class PoolScrubberTest {
             APPLIER,
             RateLimiter.unlimited(),
             QUIET)
-        .run(List.of(fixture.repository), List.of());
+        .run(PoolScrubber.Scope.FULL, _ -> List.of(fixture.repository));
   }
 }

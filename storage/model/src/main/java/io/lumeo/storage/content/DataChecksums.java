@@ -19,6 +19,9 @@ public final class DataChecksums {
   /// Stands for the content of blocks that a metadata repair has lost.
   public static final String UNMAPPED = "unmapped";
 
+  /// Stands for any content that does not match the pool's own checksum.
+  public static final String MISMATCHING = "mismatching";
+
   private static final int FINGERPRINT_LENGTH = 16;
 
   private DataChecksums() {}

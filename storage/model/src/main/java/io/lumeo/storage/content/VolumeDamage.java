@@ -23,6 +23,17 @@ public record VolumeDamage(VolumeRange range, @Nullable String lostWith) {
     return VolumeRange.union(DamageMark.ranges(DamageMark.in(volume.tags())), ranges(of(volume)));
   }
 
+  /// The ranges whose reads fail, merged and in ascending order.
+  public static List<VolumeRange> unreadableIn(Volume volume) {
+    return ranges(of(volume).stream().filter(one -> one.lostWith == null).toList());
+  }
+
+  /// Whether reading a volume is known to return wrong data, instead of failing.
+  public static boolean returnsWrongData(Volume volume) {
+    return !DamageMark.in(volume.tags()).isEmpty()
+        || of(volume).stream().anyMatch(one -> one.lostWith != null);
+  }
+
   /// The ranges, merged and in ascending order.
   public static List<VolumeRange> ranges(List<VolumeDamage> damage) {
     return damage.stream().map(one -> List.of(one.range)).reduce(List.of(), VolumeRange::union);
@@ -35,8 +46,7 @@ public record VolumeDamage(VolumeRange range, @Nullable String lostWith) {
   /// @throws StorageException.Damaged if it would
   public static void checkIntact(Message action, String name, Volume volume)
       throws StorageException.Damaged {
-    if (!DamageMark.in(volume.tags()).isEmpty()
-        || of(volume).stream().anyMatch(one -> one.lostWith != null)) {
+    if (returnsWrongData(volume)) {
       throw DamageMark.refusal(action, name, rangesOf(volume));
     }
   }

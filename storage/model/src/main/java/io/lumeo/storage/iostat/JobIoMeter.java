@@ -5,6 +5,7 @@ import io.lumeo.block.stats.IoCounters;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.ForwardingRangeChannel;
+import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
@@ -96,6 +97,13 @@ public final class JobIoMeter implements AutoCloseable {
     public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
         throws StorageException {
       return system.scrub().checksums(volume, ranges, unitBytes, JobIoMeter.this::addRead);
+    }
+
+    @Override
+    public VerifiedStep verify(String pool, long offset, long maxBytes) throws StorageException {
+      var step = system.scrub().verify(pool, offset, maxBytes);
+      addRead(step.readBytes());
+      return step;
     }
   }
 

@@ -6,6 +6,7 @@ import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Message;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.storage.property.PropertyTags;
@@ -51,6 +52,9 @@ public final class VolumeTags {
   /// would have had after a power failure.
   public static final String CRASH_CONSISTENT = "lumeo.crash-consistent";
 
+  /// Marks a [crash-consistent][#CRASH_CONSISTENT] snapshot whose volume should have been frozen.
+  public static final String FREEZE_FAILED = "lumeo.freeze-failed";
+
   /// Marks a snapshot for which the virtual machine that uses the volume was frozen or shut off.
   public static final String QUIESCED = "lumeo.quiesced";
 
@@ -83,6 +87,7 @@ public final class VolumeTags {
   private static final String HOLD = "lumeo.hold=";
   private static final String POLICY = "lumeo.policy=";
   private static final String INSTALLATION = "lumeo.installation=";
+  private static final String DEPARTED = "lumeo.departed=";
   private static final String ENCRYPTED = "lumeo.encrypted=";
   private static final String KEY_FILE = "lumeo.key-file=";
 
@@ -356,6 +361,16 @@ public final class VolumeTags {
     return valueOf(FINGERPRINT, tags);
   }
 
+  /// The tag of a volume that a migration has replaced.
+  public static String departed(String migration) {
+    return DEPARTED + migration;
+  }
+
+  /// Whether a migration has replaced the volume.
+  public static boolean hasDeparted(Collection<String> tags) {
+    return valueOf(DEPARTED, tags).isPresent();
+  }
+
   /// Whether the volume belongs to a policy.
   public static boolean hasPolicy(Collection<String> tags) {
     return valueOf(POLICY, tags).isPresent();
@@ -535,6 +550,12 @@ public final class VolumeTags {
     }
     if (tags.contains(CRASH_CONSISTENT)) {
       shown.add("crash-consistent");
+    }
+    if (tags.contains(FREEZE_FAILED)) {
+      shown.add("freeze failed");
+    }
+    if (!DamageMark.in(tags).isEmpty()) {
+      shown.add("damaged");
     }
     return List.copyOf(shown);
   }

@@ -615,7 +615,9 @@ public sealed interface Change {
     /// Enables dmeventd monitoring of a thin pool or a classic snapshot.
     MONITOR,
     /// Enables activation of a volume together with its volume group.
-    AUTOACTIVATE;
+    AUTOACTIVATE,
+    /// Keeps a volume from being activated together with its volume group.
+    SKIP;
 
     /// The task's name on the command line.
     public String label() {

@@ -50,6 +50,9 @@ public final class PlanJournal<S> {
   public void write(PlanJournalEntry<S> entry) throws CommandFailed {
     try (var running = TrustedDirectory.openOrCreateForOwner(dir);
         var history = TrustedDirectory.openOrCreateForOwner(historyDir)) {
+      if (!running.isShared()) {
+        running.makePrivate("."); // plans name volumes; the history is below it
+      }
       var name = entry.id() + SUFFIX;
       running.write(name, entry.encode(), TrustedDirectory.READABLE);
       running.flush();

@@ -19,7 +19,8 @@ import java.util.Map;
 public record PlanJournalEntry<S>(
     ExecutablePlan<S> draft, Instant begunAt, List<StepState> states, String ending) {
 
-  /// The file format version. Increment it when a record in the journal changes its components.
+  /// The file format version. Increment it if earlier releases would misread an entry. Their own
+  /// entries must stay readable, so the records change only by optional fields and former subtypes.
   private static final int VERSION = 3;
 
   /// A step's state, journaled before it starts and after its result is seen.
@@ -57,9 +58,9 @@ public record PlanJournalEntry<S>(
         || !(fields.remove("version") instanceof Long version)) {
       throw new InvalidJsonException("it is not a Lumeo journal");
     }
-    if (version != VERSION) {
+    if (version > VERSION) {
       throw new InvalidJsonException(
-          "it has version %d, not %d; finish the plan with the Lumeo version that started it"
+          "it has version %d, which is newer than %d; finish the plan with the Lumeo version that started it"
               .formatted(version, VERSION));
     }
     var entry =

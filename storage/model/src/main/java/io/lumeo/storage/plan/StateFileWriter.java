@@ -19,14 +19,17 @@ public final class StateFileWriter {
     TrustedDirectory.openOrCreateForOwner(directory).close();
   }
 
-  /// Creates or replaces a small file, creating its directory if needed. Does not sync.
+  /// Creates or replaces a small file, creating its directory if needed. Does not sync. Other users
+  /// can read it only if they share that directory.
   ///
   /// @throws IOException if the directory is untrusted or the file cannot be written
   public static void write(Path file, String text) throws IOException {
     try (var directory =
             TrustedDirectory.openOrCreateForOwner(file.toAbsolutePath().resolveSibling(""));
         var channel =
-            directory.create(String.valueOf(file.getFileName()), TrustedDirectory.READABLE)) {
+            directory.create(
+                String.valueOf(file.getFileName()),
+                directory.isShared() ? TrustedDirectory.READABLE : TrustedDirectory.PRIVATE)) {
       Channels.newOutputStream(channel).write(text.getBytes(UTF_8));
     }
   }

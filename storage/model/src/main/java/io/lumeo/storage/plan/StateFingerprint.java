@@ -81,8 +81,11 @@ public record StateFingerprint(
   }
 
   private boolean hasIdentityOf(StateFingerprint other) {
-    return inode == other.inode
-        && (machineId.isEmpty() || other.machineId.isEmpty() || machineId.equals(other.machineId))
+    return inode == other.inode && isOnMachineOf(other);
+  }
+
+  private boolean isOnMachineOf(StateFingerprint other) {
+    return (machineId.isEmpty() || other.machineId.isEmpty() || machineId.equals(other.machineId))
         && (macAddresses.isEmpty()
             || other.macAddresses.isEmpty()
             || !Collections.disjoint(macAddresses, other.macAddresses));

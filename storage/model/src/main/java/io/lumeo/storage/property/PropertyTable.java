@@ -43,7 +43,7 @@ public final class PropertyTable {
   public static final Property<Long> QUOTA =
       volume("quota", SIZE, 0L, "Maximum pool space that the volume may use")
           .supportedBy(POOL)
-          .keptBy(CLONE, BACKUP)
+          .keptBy(CLONE, MIGRATION, BACKUP)
           .elsewhere("use the volume's size to limit its usage")
           .declare();
 
@@ -77,7 +77,7 @@ public final class PropertyTable {
   public static final Property<Long> REPLICAS =
       volume("replicas", new Quantity(COUNT, 1, 3, ""), 3L, "Number of replicas")
           .supportedBy(CLUSTER)
-          .keptBy(CLONE, BACKUP)
+          .keptBy(CLONE, MIGRATION, BACKUP)
           .declare();
 
   /// A new number of [#REPLICAS] resets it.
@@ -88,20 +88,20 @@ public final class PropertyTable {
               0L,
               "Replicas that a write needs (by default 2 of 3, otherwise 1)")
           .supportedBy(CLUSTER)
-          .keptBy(CLONE, BACKUP)
+          .keptBy(CLONE, MIGRATION, BACKUP)
           .declare();
 
   public static final Property<Boolean> THICK =
       volume("thick", FLAG, false, "Reserve all space at creation")
           .supportedBy(CLUSTER)
-          .keptBy(CLONE)
+          .keptBy(CLONE, MIGRATION)
           .fixedAtCreation()
           .declare();
 
   public static final Property<Boolean> PINNED =
       volume("pinned", FLAG, false, "Keep all data in the performance tier")
           .supportedBy(CLUSTER)
-          .keptBy(CLONE)
+          .keptBy(CLONE, MIGRATION)
           .fixedAtCreation()
           .declare();
 
@@ -112,7 +112,7 @@ public final class PropertyTable {
               "",
               "Host or datanode that should hold one replica")
           .supportedBy(CLUSTER)
-          .keptBy(CLONE)
+          .keptBy(CLONE, MIGRATION)
           .fixedAtCreation()
           .declare();
 

@@ -349,7 +349,7 @@ class PlanExecutorTest {
     journal().write(entry);
     assertThat(journal().loadForResume(entry.id())).contains(entry);
     assertThat(entry.draft().hasSameSteps(entry.draft().plan())).isTrue();
-    Files.writeString(directory.resolve(entry.id() + ".json"), "{\"version\": 1}");
-    assertThatThrownBy(() -> journal().unfinished()).hasMessageContaining("version 1");
+    Files.writeString(directory.resolve(entry.id() + ".json"), "{\"version\": 99}");
+    assertThatThrownBy(() -> journal().unfinished()).hasMessageContaining("version 99");
   }
 }

@@ -47,7 +47,7 @@ class PlanJournalTest {
       quoteCharacter = '^',
       textBlock =
           """
-          "version" : 3          | "version" : 2     | it has version 2
+          "version" : 3          | "version" : 4     | it has version 4
           "version" : 3          | "other" : 3       | it is not a Lumeo journal
           "version" : 3          | "version          | the file is not JSON
           "trim"                 | "java.io.File"    | unknown type 'java.io.File'

@@ -5,91 +5,34 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.BackupListing;
-import io.lumeo.copies.backup.PoolScrubber;
 import io.lumeo.copies.backup.ScrubMode;
-import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.copies.backup.SnapshotDownloader;
-import io.lumeo.copies.backup.SnapshotUploader;
-import io.lumeo.copies.objects.ObjectStores;
-import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.copies.restic.ResticRepository;
-import io.lumeo.copies.restic.ScryptCost;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
-import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.testing.Slow;
-import io.lumeo.thin.PoolClock;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.disk.BadRange;
-import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.ThinVolumeManager;
-import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.Random;
-import java.util.TreeSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/// Scrubs a real pool on disks that rot, fail and lose power.
-class PoolScrubTest {
-  private static final int BLOCK = 64 << 10;
-  private static final int SIZE = 16 * BLOCK;
-  private static final int ROTTEN = 2 * BLOCK + 1024;
-  private static final ProgressMonitor QUIET = ProgressMonitor.none();
-  private static final SnapshotCopier.ChangeApplier APPLIER =
-      (system, change) -> system.apply(system.plan(change), QUIET);
-
-  @TempDir Path directory;
-  private SimulatedPowerSupply power = new SimulatedPowerSupply();
-  private CrashingDisk metadata = new CrashingDisk(4 << 20, power);
-  private CrashingDisk data = new CrashingDisk(16 << 20, power);
-  private final Random random = new Random(1);
-  private final byte[] original = new byte[SIZE];
-  private final List<ResticRepository> repositories = new ArrayList<>();
-  private ThinVolumeManager volumes;
-  private PoolStorageSystem system;
-
-  @BeforeEach
-  void backUpAVolume() throws Exception {
-    ThinPool.format(metadata, data, BLOCK);
-    open();
-    create("v");
-    random.nextBytes(original);
-    write("v", 0, original);
-    addRepository();
-    backUp(snapshot("one"));
-  }
-
-  @AfterEach
-  void close() throws IOException {
-    volumes.close();
-  }
-
+/// Scrubs a pool that was damaged before it had checksums, so that only its backups can tell.
+class EarlierDamageScrubTest extends ScrubFixture {
   @Test
   void healsEveryVolumeThatSharesTheBlockAndNoOther() throws Exception {
     cloneOne("shares");
@@ -97,7 +40,7 @@ class PoolScrubTest {
     var change = bytes(4096);
     write("rewrote", 2 * BLOCK, change);
     snapshot("two");
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
 
     var found = scrub(ScrubMode.CHECK);
 
@@ -115,7 +58,7 @@ class PoolScrubTest {
 
   @Test
   void knownDamageIsNotPassedOn() throws Exception {
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
     scrub(ScrubMode.CHECK);
     var later = snapshot("later");
 
@@ -134,7 +77,7 @@ class PoolScrubTest {
 
   @Test
   void damageThatAWriteHasCopiedIsFoundByTheBackupAndRepairedOnlyOnRequest() throws Exception {
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
     var change = bytes(512);
     write("v", ROTTEN + 512, change);
     var two = snapshot("two");
@@ -151,7 +94,7 @@ class PoolScrubTest {
 
   @Test
   void backupsContinueOnceTheDamageIsOverwritten() throws Exception {
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
     scrub(ScrubMode.CHECK);
     write("v", ROTTEN, bytes(512));
 
@@ -163,6 +106,7 @@ class PoolScrubTest {
     for (int at = 0; at < SIZE; at += 8192) {
       flip(at);
     }
+    loseChecksums();
     scrub(ScrubMode.CHECK);
     APPLIER.apply(system, new Change.Delete(uuid("one")));
     write("v", 0, bytes(SIZE / 2));
@@ -172,7 +116,7 @@ class PoolScrubTest {
 
   @Test
   void aMisreadSecondBackupDoesNotOverwriteGoodData() throws Exception {
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
     addRepository();
     backUp(uuid("one"));
     data.write(position("one", ROTTEN), MemorySegment.ofArray(new byte[] {original[ROTTEN]}));
@@ -183,7 +127,7 @@ class PoolScrubTest {
 
   @Test
   void overwritingTheDamageClearsTheMark() throws Exception {
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
     scrub(ScrubMode.CHECK);
     write("v", ROTTEN, bytes(512));
 
@@ -198,6 +142,7 @@ class PoolScrubTest {
     for (int at = 0; at < SIZE; at += BLOCK) {
       data.write(position("one", at), MemorySegment.ofArray(new byte[BLOCK]));
     }
+    loseChecksums();
 
     assertThat(damaged(scrub(ScrubMode.CHECK))).containsExactly("v@one");
     assertThat(damaged(scrub(ScrubMode.REPAIR_COPIES))).isEmpty();
@@ -209,6 +154,7 @@ class PoolScrubTest {
     for (int at = 0; at < SIZE; at += 8192) {
       flip(at);
     }
+    loseChecksums();
 
     assertThat(scrub(ScrubMode.CHECK).affected().getFirst().damaged()).hasSize(SIZE / 8192);
     assertThat(damaged(scrub(ScrubMode.REPAIR))).isEmpty();
@@ -257,12 +203,13 @@ class PoolScrubTest {
   /// As in openzfs/zfs#12562, the checksum is wrong and the data is right.
   @Test
   void backupOfDamagedDataDoesNotUndoARepair() throws Exception {
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
     addRepository();
     backUp(snapshot("two"));
 
     for (var mode : List.of(ScrubMode.CHECK, ScrubMode.REPAIR, ScrubMode.REPAIR)) {
-      assertThat(scrub(mode).damagedBackups()).singleElement().asString().startsWith("v@two");
+      scrub(mode);
+      assertThat(BackupListing.read(repositories.getLast()).find("v@two").hasWrongData()).isTrue();
     }
 
     assertThat(read("v")).isEqualTo(original);
@@ -283,7 +230,7 @@ class PoolScrubTest {
     Files.delete(pack);
     Files.write(pack, bad);
     assertThat(scrub(ScrubMode.CHECK).errors()).isEmpty();
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
 
     var report = scrub(ScrubMode.REPAIR);
 
@@ -295,7 +242,7 @@ class PoolScrubTest {
 
   @Test
   void restoreReportsTheDamageAndItsSnapshotIsScrubbedToo() throws Exception {
-    flip(ROTTEN);
+    flipUnnoticed(ROTTEN);
     var repository = repositories.getFirst();
     var image = BackupImage.open(repository, BackupListing.read(repository).find("v@one"), QUIET);
 
@@ -308,6 +255,7 @@ class PoolScrubTest {
     APPLIER.apply(system, new Change.RollBack(uuid("v"), restored.volume(), true, null));
     assertThat(damaged(scrub(ScrubMode.CHECK))).containsExactly("v@one");
     data.write(position("again", 0), MemorySegment.ofArray(bytes(512)));
+    loseChecksums();
     assertThat(damaged(scrub(ScrubMode.REPAIR))).isEmpty();
     assertThat(read("v")).isEqualTo(original);
   }
@@ -315,11 +263,12 @@ class PoolScrubTest {
   @Test
   void readsSharedDataOnce() throws Exception {
     backUp(snapshot("two"));
+    loseChecksums();
     var readBytes = new AtomicLong();
     data.inject((_, _, length) -> readBytes.addAndGet(length));
 
     assertThat(scrub(ScrubMode.CHECK).snapshots()).isEqualTo(2);
-    assertThat(readBytes).hasValue(SIZE);
+    assertThat(readBytes).as("for the checksums, and for the comparison").hasValue(2 * SIZE);
   }
 
   @Test
@@ -343,7 +292,7 @@ class PoolScrubTest {
     for (int cut = 1; wasCut; cut++) {
       flip(ROTTEN);
       data.write(position("one", 5 * BLOCK), MemorySegment.ofArray(bytes(BLOCK)));
-      data.flush();
+      loseChecksums();
       scrub(ScrubMode.CHECK);
       power.cutAt(power.operations() + cut);
       var failure = catchThrowable(() -> scrub(ScrubMode.REPAIR));
@@ -370,6 +319,7 @@ class PoolScrubTest {
     for (int at = 0; at < SIZE; at += BLOCK) {
       flip(at);
     }
+    loseChecksums();
     var expected = original.clone();
     // Each repaired sector releases a write to the same or the next block.
     var turns = new Semaphore(0);
@@ -403,111 +353,8 @@ class PoolScrubTest {
     assertThat(read("one")).isEqualTo(original);
   }
 
-  private void open() throws IOException {
-    volumes =
-        ThinVolumeManager.open(PoolFiles.in(directory), metadata, data, null, PoolClock.system());
-    var connector =
-        new PoolConnector() {
-          @Override
-          public PoolHandle connect() {
-            return new PoolHandle(volumes, NbdExportController.NONE).nonClosingView();
-          }
-
-          @Override
-          public List<String> options() {
-            return List.of();
-          }
-        };
-    system =
-        new PoolStorageSystem(
-            "own", connector, directory.resolve("state"), InstantSource.system(), new Random());
-  }
-
-  private void addRepository() throws StorageException {
-    var store =
-        ObjectStores.open(
-            directory.resolve("repository" + repositories.size()).toString(),
-            _ -> Optional.empty(),
-            RateLimiter.unlimited());
-    repositories.add(
-        ResticRepository.create(store, "secret", InstantSource.system(), new ScryptCost(2, 2, 1)));
-  }
-
-  private SnapshotUploader.UploadResult backUp(String uuid) throws StorageException {
-    var inventory = system.inventory();
-    var snapshot = inventory.volume(uuid).orElseThrow();
-    return new SnapshotUploader(system, inventory, snapshot, repositories.getLast())
-        .upload(new SnapshotUploader.UploadOptions(snapshot.name(), null, null), APPLIER, QUIET);
-  }
-
-  private ScrubReport scrub(ScrubMode mode) throws StorageException {
-    return new PoolScrubber(system, pool(), mode, APPLIER, RateLimiter.unlimited(), QUIET)
-        .run(repositories, List.of());
-  }
-
-  private static List<String> damaged(ScrubReport report) {
-    return report.affected().stream()
-        .filter(one -> !one.damaged().isEmpty())
-        .map(ScrubReport.AffectedVolume::name)
-        .toList();
-  }
-
-  private Pool pool() throws StorageException {
-    return system.inventory().pools().getFirst();
-  }
-
-  private String uuid(String name) throws IOException {
-    return volumes.uuid(volumes.get(name));
-  }
-
-  private void create(String name) throws Exception {
-    APPLIER.apply(system, new Change.CreateVolume(pool().uuid(), name, SIZE, new TreeSet<>()));
-  }
-
-  private String snapshot(String name) throws Exception {
-    APPLIER.apply(
-        system, new Change.CreateSnapshot(uuid("v"), name, null, true, true, new TreeSet<>()));
-    return uuid(name);
-  }
-
-  private void cloneOne(String name) throws Exception {
-    APPLIER.apply(system, new Change.CreateClone(uuid("one"), name, true, new TreeSet<>()));
-  }
-
-  private long position(String name, int offset) throws Exception {
-    var found = new ArrayList<MappedRange>();
-    system.mappings(uuid(name), new VolumeRange(offset, 1), found::add);
-    return found.getFirst().dataOffset() + offset % BLOCK;
-  }
-
-  private void flip(int offset) throws Exception {
-    data.write(
-        position("one", offset), MemorySegment.ofArray(new byte[] {(byte) (original[offset] ^ 1)}));
-  }
-
-  private void write(String name, int offset, byte[] bytes) throws IOException {
-    try (var device = volumes.open(name)) {
-      device.writeThrough(offset, MemorySegment.ofArray(bytes));
-    }
-  }
-
-  private byte[] read(String name) throws IOException {
-    var bytes = new byte[SIZE];
-    try (var device = volumes.open(name)) {
-      device.read(0, MemorySegment.ofArray(bytes));
-    }
-    return bytes;
-  }
-
-  private byte[] bytes(int length) {
-    var bytes = new byte[length];
-    random.nextBytes(bytes);
-    return bytes;
-  }
-
-  private byte[] with(int offset, byte[] change) {
-    var bytes = original.clone();
-    System.arraycopy(change, 0, bytes, offset, change.length);
-    return bytes;
+  private void flipUnnoticed(int offset) throws Exception {
+    flip(offset);
+    loseChecksums();
   }
 }

@@ -1,10 +1,10 @@
-package io.lumeo.thin;
+package io.lumeo.thin.blocks;
 
 import io.lumeo.thin.metadata.BlockMapping;
 
 /// Converts byte offsets to block numbers and offsets within blocks. A division costs as much as a
 /// tree lookup, so it uses a shift in the common case of a power-of-two block size.
-final class BlockGeometry {
+public final class BlockGeometry {
   private static final int NO_SHIFT = -1;
 
   /// The most that one batch transfers, unless a block is larger.
@@ -15,30 +15,30 @@ final class BlockGeometry {
   private final int shift;
 
   /// @param batches whether a batch may have several blocks
-  BlockGeometry(long blockBytes, boolean batches) {
+  public BlockGeometry(long blockBytes, boolean batches) {
     this.batches = batches;
     this.blockBytes = blockBytes;
     this.shift = Long.bitCount(blockBytes) == 1 ? Long.numberOfTrailingZeros(blockBytes) : NO_SHIFT;
   }
 
   /// The block that holds the byte at `offset`, which is not negative.
-  long block(long offset) {
+  public long block(long offset) {
     return shift == NO_SHIFT ? offset / blockBytes : offset >>> shift;
   }
 
   /// The first block that lies wholly at or after `offset`.
-  long endBlock(long offset) {
+  public long endBlock(long offset) {
     return block(offset + blockBytes - 1);
   }
 
   /// Translates an offset in a mapped virtual block to an offset on the data device.
-  long dataOffset(long mapping, long offset) {
+  public long dataOffset(long mapping, long offset) {
     return BlockMapping.dataBlock(mapping) * blockBytes + offsetInBlock(offset);
   }
 
   /// How much of a range is transferred together. A batch has at most 17 blocks, and ends with a
   /// block or with the range.
-  long lengthOfFirstBatch(long offset, long lengthBytes) {
+  public long lengthOfFirstBatch(long offset, long lengthBytes) {
     if (!batches || blockBytes >= BATCH_BYTES) {
       return lengthInFirstBlock(offset, lengthBytes);
     }
@@ -48,17 +48,17 @@ final class BlockGeometry {
   }
 
   /// Returns the position of `offset` within its block.
-  long offsetInBlock(long offset) {
+  public long offsetInBlock(long offset) {
     return offset - block(offset) * blockBytes;
   }
 
   /// Whether a range lies in one block.
-  boolean isInOneBlock(long offset, long lengthBytes) {
+  public boolean isInOneBlock(long offset, long lengthBytes) {
     return offsetInBlock(offset) + lengthBytes <= blockBytes;
   }
 
   /// How much of a range lies in its first block.
-  long lengthInFirstBlock(long offset, long lengthBytes) {
+  public long lengthInFirstBlock(long offset, long lengthBytes) {
     return Math.min(lengthBytes, blockBytes - offsetInBlock(offset));
   }
 }

@@ -1,0 +1,94 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.copies.backup.BackupDamage;
+import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What the commands say about a backup or snapshot that is known to be unreliable.
+class KnownDamageCommandsTest {
+  @TempDir Path directory;
+
+  @BeforeEach
+  void createVolume() throws IOException {
+    Files.writeString(directory.resolve("image.raw"), "data".repeat(1 << 18));
+    succeed("pool create --data-size 64M");
+    succeed("volume import photos DIR/image.raw");
+  }
+
+  @Test
+  void backupWithWrongDataFailsEveryCheckUntilItIsForgotten() throws IOException {
+    succeed("snapshot create photos@monday");
+    succeed("backup create photos@monday DIR/repository");
+    var address = directory.resolve("repository").toString();
+    try (var store = ObjectStores.open(address, _ -> Optional.empty(), RateLimiter.unlimited())) {
+      var repository =
+          ResticRepository.open(store, LumeoInProcess.PASSWORD, InstantSource.system());
+      BackupDamage.markWrongData(
+          repository,
+          BackupListing.read(repository).find("photos@monday"),
+          List.of(new VolumeRange(0, 512)));
+    }
+
+    var damage = "made from damaged data at bytes 0-511";
+    assertThat(succeed("backup list DIR/repository")).contains("DAMAGED", damage);
+    for (var command :
+        List.of(
+            "doctor",
+            "backup verify DIR/repository",
+            "backup restore DIR/repository photos@latest DIR/other")) {
+      var outcome = run(command);
+      assertThat(outcome.output()).as(command).containsIgnoringWhitespaces(damage);
+      assertThat(outcome.exitCode()).as(command).isNotZero();
+    }
+
+    succeed("backup forget DIR/repository photos@monday --yes");
+    assertThat(run("doctor").output()).doesNotContain("damaged");
+  }
+
+  @Test
+  void failedFreezeIsReportedUntilTheNextSnapshot() {
+    succeed(
+        "snapshot create photos@monday --tag %s --tag %s"
+            .formatted(VolumeTags.CRASH_CONSISTENT, VolumeTags.FREEZE_FAILED));
+    succeed("backup create photos@monday DIR/repository");
+
+    assertThat(run("doctor -o json").output()).contains("snapshot-freeze-failed");
+    for (var command :
+        List.of(
+            "snapshot list",
+            "backup list DIR/repository",
+            "backup restore DIR/repository photos@monday DIR/other",
+            "volume clone photos@monday clone",
+            "snapshot rollback photos@monday --yes --no-safety")) {
+      assertThat(succeed(command)).as(command).contains("crash-consistent");
+    }
+
+    succeed("snapshot create photos@tuesday");
+    assertThat(run("doctor -o json").output()).doesNotContain("snapshot-freeze-failed");
+  }
+
+  private LumeoProcess.Outcome run(String command) {
+    return LumeoInProcess.run(command + " --dir DIR/pool", directory);
+  }
+
+  private String succeed(String command) {
+    var outcome = run(command);
+    assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isZero();
+    return outcome.output();
+  }
+}

@@ -1,0 +1,53 @@
+package io.lumeo.thin;
+
+import io.lumeo.block.BlockDevice;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the holes of a pool's devices, and knows which of them wait for their external origins. An
+/// origin is another disk and may hang, so callers hold no lock and no permit. Thread-safe.
+final class OriginReader {
+  /// No disk that works takes so long.
+  static final Duration STALL_TIME = Duration.ofSeconds(10);
+
+  private final PoolClock clock;
+  private final Map<Thread, PendingRead> pending = new ConcurrentHashMap<>();
+
+  private record PendingRead(ThinDeviceId device, long startNanos) {}
+
+  OriginReader(PoolClock clock) {
+    this.clock = clock;
+  }
+
+  /// Reads an unmapped range: from the external origin up to its end, otherwise zeroes.
+  void readHole(
+      ThinDeviceId device, @Nullable BlockDevice origin, long offset, MemorySegment target)
+      throws IOException {
+    long covered =
+        origin == null ? 0 : Math.clamp(origin.sizeBytes() - offset, 0, target.byteSize());
+    if (origin != null && covered > 0) {
+      pending.put(Thread.currentThread(), new PendingRead(device, clock.nanoTime()));
+      try {
+        origin.read(offset, target.asSlice(0, covered));
+      } finally {
+        pending.remove(Thread.currentThread());
+      }
+    }
+    target.asSlice(covered).fill((byte) 0);
+  }
+
+  /// Returns the devices with a read that has taken longer than [#STALL_TIME].
+  Set<ThinDeviceId> stalled() {
+    long now = clock.nanoTime();
+    return pending.values().stream()
+        .filter(read -> now - read.startNanos() > STALL_TIME.toNanos())
+        .map(PendingRead::device)
+        .collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,12 @@
+package io.lumeo.service.vm;
+
+import io.lumeo.service.volume.ImportFormat;
+import org.jspecify.annotations.Nullable;
+
+/// The options for reading an image file.
+///
+/// @param format null to take it from the file's extension or header
+/// @param verbatim whether the file's bytes are the disk, even if they look like a container
+/// @param discardSnapshots whether to accept an image with internal snapshots, which are left out
+public record ImportOptions(
+    @Nullable ImportFormat format, boolean verbatim, boolean discardSnapshots) {}
