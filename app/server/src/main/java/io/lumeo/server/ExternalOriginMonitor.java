@@ -3,15 +3,22 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.thin.ThinDeviceId;
+import io.lumeo.thin.volume.OriginFingerprint;
+import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 
 /// Checks the external origins of a served pool for its supervisor. Only the volumes that use an
 /// origin suffer from its faults. Thread-safe.
@@ -38,34 +45,45 @@ final class ExternalOriginMonitor {
     var hung = volumes.volumesWithHungOrigin();
     for (var path : new TreeSet<>(users.keySet())) {
       var ids = users.getOrDefault(path, Set.of());
-      if (isUsed(path, ids)) {
-        if (ids.stream().anyMatch(hung::contains)) {
-          throw new StorageException.Busy(
-              "%s does not respond; check its disk or mount".formatted(path));
-        }
-        probe(path);
-        if (volumes.hasOriginChanged(path)) {
+      var using = volumesWithOrigin(path, ids);
+      if (using.isEmpty()) {
+        continue;
+      }
+      if (ids.stream().anyMatch(hung::contains)) {
+        throw new StorageException.Busy(
+            "%s does not respond; check its disk or mount".formatted(path));
+      }
+      probe(path);
+      for (var volume : using) {
+        if (volumes.hasOriginChanged(volume)) {
           throw new StorageException.Damaged(
-              "%s has changed; put a file with the original content there, and use its volumes again"
-                  .formatted(path));
+              "%s has changed since %s was created from it; put the original content back"
+                  .formatted(path, volume.name()));
         }
       }
     }
   }
 
-  private boolean isUsed(String path, Set<ThinDeviceId> ids) throws StorageException {
+  /// Returns the oldest volume of each content that the path has had.
+  private Collection<ThinVolume> volumesWithOrigin(String path, Set<ThinDeviceId> ids)
+      throws StorageException {
+    var byContent = new LinkedHashMap<Optional<String>, ThinVolume>();
     for (var each = ids.iterator(); each.hasNext(); ) {
-      var id = each.next();
       try {
-        if (path.equals(volumes.get(id).externalOrigin())) {
-          return true;
+        var volume = volumes.get(each.next());
+        if (path.equals(volume.externalOrigin())) {
+          byContent.merge(
+              Optional.ofNullable(volume.originFingerprint()).map(OriginFingerprint::digest),
+              volume,
+              BinaryOperator.minBy(Comparator.comparing(ThinVolume::createdAt)));
+          continue;
         }
       } catch (StorageException.NotFound _) {
         // It was deleted.
       }
       each.remove();
     }
-    return false;
+    return byContent.values();
   }
 
   /// `statfs` always reaches an NFS or FUSE server, and wakes no disk.

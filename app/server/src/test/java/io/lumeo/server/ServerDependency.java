@@ -44,8 +44,7 @@ enum ServerDependency {
       "RepositorySettings.address"),
   OTHER_SYSTEM(
       "system other, system other, ok, directory", "other/pool.meta", "LumeoPool.directory"),
-  /// Its content is checked when a volume is opened or read; see `ChangedExternalOriginTest`.
-  EXTERNAL_ORIGIN("external origin, ok, ok, external origin", "origin/base.img"),
+  EXTERNAL_ORIGIN("external origin, external origin, ok, external origin", "origin/base.img"),
 
   CHANNEL("channel, channel, channel, channel", ""),
   /// It is contacted only by a login, which reports its error.

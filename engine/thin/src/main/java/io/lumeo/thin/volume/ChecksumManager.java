@@ -235,11 +235,14 @@ public final class ChecksumManager {
         lock.unlock();
       }
       long sizeBytes = pool.status().dataTotalBytes();
+      var totals = ScrubTotals.NONE;
       for (long at = 0; at < sizeBytes; at += RECOVERY_STEP_BYTES) {
         long begin = at;
         long end = Math.min(sizeBytes, at + RECOVERY_STEP_BYTES);
         if (checksums.wasBeingWritten(begin, end)) {
-          var _ = underLock(() -> scrubber.scrub(UsedExtents.in(pool, begin, end, end - begin)));
+          totals =
+              totals.plus(
+                  underLock(() -> scrubber.scrub(UsedExtents.in(pool, begin, end, end - begin))));
         }
       }
       var _ =
@@ -247,6 +250,10 @@ public final class ChecksumManager {
             checksums.endRecovery();
             return true;
           });
+      LOG.log(
+          Level.INFO,
+          "computed new checksums for {0} KiB that the crash may have interrupted writes to",
+          totals.uncheckedBytes() >> 10);
       damage.locateAll();
     } catch (IOException e) {
       LOG.log(

@@ -7,24 +7,25 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A cache of open external origins: the files and devices outside the pool that serve reads of
 /// holes. Each is opened once, on first use.
 ///
 /// An open on a dead mount never returns, so it runs on its own thread, and callers wait for it
-/// without locks, and only while it makes progress. All methods but [#fingerprint], [#await],
-/// [#hasChanged] and [#stopWaiting] need the lock of the [VolumeRegistry].
+/// without locks, and only while it makes progress. All methods but [#fingerprint], [#await] and
+/// [#stopWaiting] need the lock of the [VolumeRegistry].
 final class ExternalOriginCache implements Closeable {
   private static final System.Logger LOG = System.getLogger(ExternalOriginCache.class.getName());
 
@@ -34,8 +35,14 @@ final class ExternalOriginCache implements Closeable {
   /// One path can stand for several origins: a replaced file stays open for its older volumes.
   private final List<Opening> opened = new ArrayList<>();
 
-  private final Map<String, Opening> lastUsed = new ConcurrentHashMap<>();
+  private final Map<String, Opening> lastUsed = new HashMap<>();
+
+  /// By path, the current or last look at a file, and the content that the one before it has found.
+  private final Map<String, Look> looks = new HashMap<>();
+
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+
+  private record Look(Opening opening, @Nullable OriginFingerprint found) {}
 
   /// An origin that is open, or is being opened and verified.
   static final class Opening {
@@ -124,12 +131,41 @@ final class ExternalOriginCache implements Closeable {
   }
 
   /// Returns whether the last open of a path, or a read after it, has found other content.
-  boolean hasChanged(String path) {
+  boolean hasFailedUse(String path) {
     var last = lastUsed.get(path);
     return last != null
         && (last.hasChanged()
             || (last.result.state() == Future.State.FAILED
                 && last.result.exceptionNow() instanceof StorageException.Damaged));
+  }
+
+  /// Returns the content that a regular file had at the last completed look, if any, and starts the
+  /// next look. That reads the file only if it has changed.
+  ///
+  /// @param known content that the file may have
+  Optional<OriginFingerprint> look(String path, List<OriginFingerprint> known) throws IOException {
+    var last = looks.get(path);
+    var found = last == null ? null : last.found();
+    if (last == null || last.opening().result.isDone()) {
+      if (last != null) {
+        var device = last.opening().device();
+        found = device == null ? found : device.fingerprint();
+      }
+      var all = Stream.concat(known.stream(), Stream.ofNullable(found)).toList();
+      var opening = openInBackground(path, null, all);
+      var _ = opening.result.thenAccept(ExternalOriginCache::closeAfterLook);
+      looks.put(path, new Look(opening, found));
+    }
+    return Optional.ofNullable(found);
+  }
+
+  /// An origin that no client uses must not keep its file system from being unmounted.
+  private static void closeAfterLook(ExternalOriginDevice device) {
+    try {
+      device.close();
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.DEBUG, "cannot close an external origin that was only read", e);
+    }
   }
 
   private static Opening openInBackground(
@@ -207,6 +243,10 @@ final class ExternalOriginCache implements Closeable {
 
   void close(String path, @Nullable String digest) throws IOException {
     lastUsed.remove(path);
+    var look = looks.remove(path);
+    if (look != null) {
+      release(look.opening());
+    }
     for (var opening : List.copyOf(opened)) {
       if (opening.serves(path, digest)) {
         opened.remove(opening);
@@ -221,5 +261,9 @@ final class ExternalOriginCache implements Closeable {
       release(opening);
     }
     opened.clear();
+    for (var look : looks.values()) {
+      release(look.opening());
+    }
+    looks.clear();
   }
 }

@@ -21,22 +21,29 @@ import org.jspecify.annotations.Nullable;
 
 /// An external origin that returns the content of its [OriginFingerprint], or an error.
 ///
-/// Every read compares the file's change stamp. Only after that has changed is the whole content
-/// hashed again, so a `touch` or an identical copy costs time but is no error. Thread-safe.
+/// Every read of a file compares its change stamp. Only after that has changed is the whole content
+/// hashed again, so a `touch` or an identical copy costs time but is no error. Every read of a
+/// block device is verified against [OriginChecksums]. Thread-safe.
 final class ExternalOriginDevice implements BlockDevice {
-  private static final int CHUNK_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = OriginChecksums.MAX_BLOCK_BYTES;
 
   private final FileDevice file;
   private final OriginFingerprint fingerprint;
 
+  /// Null for a file.
+  private final @Nullable OriginChecksums checksums;
+
   /// The content that was last hashed.
   private volatile OriginFingerprint current;
 
-  private ExternalOriginDevice(FileDevice file, OriginFingerprint found) {
+  private volatile boolean hasMismatch;
+
+  private ExternalOriginDevice(
+      FileDevice file, OriginFingerprint found, @Nullable OriginChecksums checksums) {
     this.file = file;
     this.current = found;
-    this.fingerprint =
-        Files.isRegularFile(file.path()) ? found : new OriginFingerprint(found.digest(), null);
+    this.checksums = checksums;
+    this.fingerprint = checksums == null ? found : new OriginFingerprint(found.digest(), null);
   }
 
   /// Opens an origin, and reads all of it unless it has the stamp of a known fingerprint.
@@ -49,13 +56,14 @@ final class ExternalOriginDevice implements BlockDevice {
       throws IOException {
     var file = FileDevice.open(path, FileDevice.AccessMode.READ_ONLY);
     try {
+      var checksums = Files.isRegularFile(path) ? null : new OriginChecksums(file.sizeBytes());
       var stamp = stampOf(file);
-      var same = known.stream().filter(it -> hasStamp(it, stamp)).findAny();
-      var found = same.isPresent() ? same.get() : hash(file, progress);
+      var same = known.stream().filter(it -> checksums == null && hasStamp(it, stamp)).findAny();
+      var found = same.isPresent() ? same.get() : hash(file, checksums, progress);
       if (digest != null && !digest.equals(found.digest())) {
         throw changedError(path);
       }
-      return new ExternalOriginDevice(file, found);
+      return new ExternalOriginDevice(file, found, checksums);
     } catch (IOException | RuntimeException e) {
       file.close();
       throw e;
@@ -70,7 +78,8 @@ final class ExternalOriginDevice implements BlockDevice {
     return stamp.isPresent() && stamp.get().equals(fingerprint.stamp());
   }
 
-  private static OriginFingerprint hash(FileDevice file, Runnable progress) throws IOException {
+  private static OriginFingerprint hash(
+      FileDevice file, @Nullable OriginChecksums checksums, Runnable progress) throws IOException {
     var stamp = stampOf(file);
     var digest = sha256();
     long size = file.sizeBytes();
@@ -79,8 +88,11 @@ final class ExternalOriginDevice implements BlockDevice {
       var zeroes = arena.allocate(CHUNK_BYTES);
       for (long offset = 0; offset < size; offset += CHUNK_BYTES) {
         var chunk = buffer.asSlice(0, Math.min(CHUNK_BYTES, size - offset));
-        if (!file.isHole(offset, chunk.byteSize())) {
+        if (checksums != null || !file.isHole(offset, chunk.byteSize())) {
           file.read(offset, chunk);
+          if (checksums != null) {
+            checksums.record(offset, chunk);
+          }
           if (chunk.mismatch(zeroes.asSlice(0, chunk.byteSize())) >= 0) {
             digest.update(ByteBuffer.allocate(Long.BYTES).putLong(offset).flip());
             digest.update(chunk.asByteBuffer());
@@ -108,8 +120,8 @@ final class ExternalOriginDevice implements BlockDevice {
 
   private static StorageException changedError(Path path) {
     return new StorageException.Damaged(
-        ("external origin %s has changed since the volume was created from it; put a file with"
-                + " the original content at that path")
+        ("external origin %s has changed since the volume was created from it; put the"
+                + " original content back at that path")
             .formatted(VolumeValidator.printable(path.toString())));
   }
 
@@ -120,12 +132,21 @@ final class ExternalOriginDevice implements BlockDevice {
 
   /// Returns whether a read has found other content.
   boolean hasChanged() {
-    return !current.digest().equals(fingerprint.digest());
+    return hasMismatch || !current.digest().equals(fingerprint.digest());
+  }
+
+  @Override
+  public void read(long offset, MemorySegment target) throws IOException {
+    if (checksums == null) {
+      readFile(offset, target);
+    } else if (!checksums.read(file, offset, target)) {
+      hasMismatch = true;
+      throw changedError(file.path());
+    }
   }
 
   /// Reads the range, and then checks that no write has preceded or overlapped the read.
-  @Override
-  public void read(long offset, MemorySegment target) throws IOException {
+  private void readFile(long offset, MemorySegment target) throws IOException {
     var before = current;
     file.read(offset, target);
     if (!hasStamp(before, stampOf(file))) {
@@ -139,7 +160,7 @@ final class ExternalOriginDevice implements BlockDevice {
 
   private synchronized void rehash() throws IOException {
     if (!hasStamp(current, stampOf(file))) {
-      current = hash(file, () -> {});
+      current = hash(file, null, () -> {});
     }
     if (hasChanged()) {
       throw changedError(file.path());
@@ -159,7 +180,9 @@ final class ExternalOriginDevice implements BlockDevice {
   /// Reports the ranges of the file. A hole is as wrong as data if the content has changed.
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
-    rehash();
+    if (checksums == null) {
+      rehash();
+    }
     file.extents(offset, lengthBytes, visitor);
   }
 

@@ -348,9 +348,10 @@ public final class ThinVolumeManager implements Closeable {
     return pool.devicesWithHungOrigin();
   }
 
-  /// Returns whether the last use of an external origin has found other content.
-  public boolean hasOriginChanged(String path) {
-    return registry.externalOrigins().hasChanged(path);
+  /// Returns whether the path of a volume's external origin has other content. A file is checked in
+  /// the background, so a change shows in a later call; a block device only by its use.
+  public boolean hasOriginChanged(ThinVolume volume) throws IOException {
+    return registry.hasOriginChanged(volume);
   }
 
   /// Returns the holders of the volumes.

@@ -11,6 +11,8 @@ import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -532,6 +534,26 @@ public final class VolumeRegistry implements Closeable {
               .toList();
     }
     return externalOrigins.fingerprint(path, known);
+  }
+
+  /// Returns whether the path of a volume's external origin is known to have other content. The
+  /// caller must not hold the lock.
+  boolean hasOriginChanged(ThinVolume volume) throws IOException {
+    var path = volume.externalOrigin();
+    var expected = volume.originFingerprint();
+    if (path == null || expected == null) {
+      return false;
+    }
+    boolean isFile = Files.isRegularFile(Path.of(path));
+    try (var _ = lockForQuery()) {
+      requireOpen();
+      return (isFile && catalog.foreignOwner().isEmpty())
+          ? externalOrigins
+              .look(path, List.of(expected))
+              .filter(found -> !found.digest().equals(expected.digest()))
+              .isPresent()
+          : externalOrigins.hasFailedUse(path);
+    }
   }
 
   ExternalOriginCache externalOrigins() {

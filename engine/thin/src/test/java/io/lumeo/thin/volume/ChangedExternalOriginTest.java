@@ -3,6 +3,7 @@ package io.lumeo.thin.volume;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
@@ -62,11 +63,20 @@ class ChangedExternalOriginTest {
     assertThatThrownBy(() -> volumes.open("s"))
         .isInstanceOf(StorageException.Damaged.class)
         .hasMessageContaining("%s has changed", origin);
-    assertThat(volumes.hasOriginChanged(origin.toString())).isTrue();
 
     replace(1);
     assertThat(read("s")).containsOnly(1);
-    assertThat(volumes.hasOriginChanged(origin.toString())).isFalse();
+  }
+
+  @Test
+  void changeIsReportedWithoutAUseOfTheVolume() throws IOException {
+    var volume = volumes.get("v");
+
+    replace(2);
+    await().until(() -> volumes.hasOriginChanged(volume));
+
+    replace(1);
+    await().until(() -> !volumes.hasOriginChanged(volume));
   }
 
   @Test
