@@ -80,9 +80,14 @@ export function addressOf(systems: Pick<System, 'name' | 'address' | 'served'>[]
   return systems.length === 1 && found?.served ? path : `${found?.address ?? system}:${path}`;
 }
 
+/** Returns an NBD address with another export name. Any other address stays as it is. */
+export function withExport(address: string, name: string): string {
+  return address.replace(/^(nbd[^:]*:\/\/[^/]*\/)[^?]*/, (_, server: string) => server + name);
+}
+
 /** QEMU's option for a volume, as `lumeo volume export` prints it. A guest waits for an NBD server to return. */
-export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOnly'>): string {
-  const address = endpoint.replace(/^nbd[^:]*:\/\/[^/]*\//, '$&reconnect/');
+export function driveOf(endpoint: string, { uuid, isReadOnly }: Pick<Volume, 'uuid' | 'isReadOnly'>): string {
+  const address = withExport(endpoint, `reconnect/${uuid}`);
   const file = `file=${address.replaceAll(',', ',,')}${endpoint.startsWith('nbd') ? ',file.reconnect-delay=2147483647' : ''}`;
   return `-drive ${quoted(`${file},format=raw,if=virtio,${isReadOnly ? 'readonly=on' : 'discard=unmap'}`)}`;
 }

@@ -13,7 +13,7 @@ import { Empty, Loaded, Page, Section } from '../components/page.tsx';
 import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { at, driveOf, find, pageOf, pathOf, useAddress, useStorage, useSystem } from '../storage.ts';
+import { at, driveOf, find, pageOf, pathOf, useAddress, useStorage, useSystem, withExport } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { VolumeBackups } from './backups.tsx';
@@ -199,7 +199,7 @@ function Access({ volume, system }: Of & { system: System }) {
     <Section title={t.volumes.access}>
       <Facts>
         <Fact name={t.volumes.forMachine}>
-          {endpoint ? <Command text={endpoint} /> : <Suggested task="export" {...of} />}
+          {endpoint ? <Command text={withExport(endpoint, volume.uuid)} /> : <Suggested task="export" {...of} />}
         </Fact>
         {endpoint && (
           <Fact name="QEMU">

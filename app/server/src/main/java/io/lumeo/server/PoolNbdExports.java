@@ -319,6 +319,16 @@ public final class PoolNbdExports implements NbdExportProvider {
     }
 
     @Override
+    public boolean hasDeparted() throws IOException {
+      return VolumeTags.hasDeparted(owner.volumes.get(id).tags());
+    }
+
+    @Override
+    public String identity() {
+      return owner.volumes.uuid() + "/" + uuid.orElseThrow();
+    }
+
+    @Override
     public void expectReconnects() throws IOException {
       if (!readOnly()) {
         owner.volumes.openReconnecting(id).close(); // starts the pool's mapping log

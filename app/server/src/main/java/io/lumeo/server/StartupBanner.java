@@ -34,7 +34,7 @@ final class StartupBanner {
     var volume = server.volumes().list().stream().filter(PoolNbdExports::isListed).findFirst();
     return pool(pool)
         + "\n"
-        + nbd(volume.map(ThinVolume::name).orElse("NAME"))
+        + nbd(volume)
         + "REST   http://%s/api/v1/systems  (token: %s)\n"
             .formatted(rest(), directory.resolve("token"))
         + console()
@@ -97,10 +97,14 @@ final class StartupBanner {
         : files.metadata() + " and " + files.data();
   }
 
-  private String nbd(String volume) {
+  /// By its UUID, a client that reconnects cannot reach another volume.
+  private String nbd(Optional<ThinVolume> volume) {
+    var export = volume.map(server.volumes().volumes()::uuid).orElse("NAME");
+    var label = volume.map(it -> "  (%s)".formatted(it.name())).orElse("");
     var uris =
-        Stream.of(server.socketUri(volume), server.tcpUri(volume))
+        Stream.of(server.socketUri(export), server.tcpUri(export))
             .flatMap(Optional::stream)
+            .map(uri -> uri + label)
             .toList();
     return uris.isEmpty()
         ? "NBD    not served (--nbd none)\n"

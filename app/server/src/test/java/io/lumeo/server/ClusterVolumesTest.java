@@ -81,7 +81,8 @@ class ClusterVolumesTest {
         .allSatisfy(line -> assertThat(line).contains("thick", "512 MiB", "datanode-3"));
     assertThat(cluster.lumeo("cluster extents db")).containsPattern("^ *SLOT +EXTENT ");
     assertThat(cluster.lumeo("volume export db"))
-        .startsWith("nbd+unix:///db?socket=" + cluster.nodes().layout().directory().nbdSocket())
+        .containsPattern("^nbd\\+unix:///[-0-9a-f]{36}\\?")
+        .contains("?socket=" + cluster.nodes().layout().directory().nbdSocket())
         .contains("file.reconnect-delay=2147483647", "<reconnect delay='600'/>");
     assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
   }

@@ -29,6 +29,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.storage.property.PropertyValues;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -686,6 +687,34 @@ class LumeoServerTest extends LumeoServerTestBase {
     }
   }
 
+  /// The server cannot see the process of a client on TCP.
+  @Test
+  void guestOnLoopbackNeverReconnectsToAnotherPool() throws Exception {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    NbdClient guest;
+    try (var first = serveOnTcp("first", address)) {
+      address = tcp(first);
+      guest = NbdClient.connect(address, "reconnect/vol0");
+    }
+    try (guest;
+        var second = serveOnTcp("second", address)) {
+      assertThatThrownBy(() -> NbdClient.connect(tcp(second), "reconnect/vol0"))
+          .hasMessageContaining("is not the volume that a guest had open");
+      NbdClient.connect(address, "vol0").close();
+    }
+    try (var first = serveOnTcp("first", address)) {
+      NbdClient.connect(tcp(first), "reconnect/vol0").close();
+    }
+  }
+
+  private LumeoServer serveOnTcp(String pool, InetSocketAddress address) throws IOException {
+    return LumeoServer.start(
+        RecordCopy.of(ServerOptions.onFreePorts(directory.resolve(pool)))
+            .set(ServerOptions::nbd)
+            .to(new NbdListeners(null, address))
+            .build());
+  }
+
   @ParameterizedTest
   @CsvSource({"none, false, false", "unix, true, false", "0, true, true"})
   void nbdListensWhereConfigured(String where, boolean unix, boolean tcp) throws Exception {
@@ -714,7 +743,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       assertThat(running.nbdSocket() != null).isEqualTo(unix);
       assertThat(running.nbdPort() != null).isEqualTo(tcp);
       assertThat(LumeoInProcess.run("volume export DIR:vol0", directory).output())
-          .contains(unix ? "nbd+unix:///vol0" : "its server was started with --nbd none")
+          .contains(unix ? "nbd+unix:///reconnect/" : "its server was started with --nbd none")
           .doesNotContain("lumeo up");
     }
   }

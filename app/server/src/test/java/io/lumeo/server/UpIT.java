@@ -69,11 +69,13 @@ class UpIT {
       assertThat(list.exitCode()).as(list.output()).isZero();
       assertThat(list.output()).containsPattern("vol0 +volume +10 GiB");
       var socket = scratch.toRealPath().resolve("lumeo-data/nbd.sock");
+      var uuid = up.log().replaceFirst("(?s).*NBD +nbd\\+unix:///([-0-9a-f]{36})\\?.*", "$1");
       assertThat(LumeoProcess.runIn(scratch, "volume", "export", "vol0").output())
-          .startsWith("nbd+unix:///vol0?socket=" + socket + "\n")
+          .startsWith("nbd+unix:///%s?socket=%s\n".formatted(uuid, socket))
           .contains(
-              "-drive 'file=nbd+unix:///reconnect/vol0?socket=" + socket + ",file.reconnect-delay=")
-          .contains("<source protocol='nbd' name='reconnect/vol0'>")
+              "-drive 'file=nbd+unix:///reconnect/%s?socket=%s,file.reconnect-delay="
+                  .formatted(uuid, socket))
+          .contains("<source protocol='nbd' name='reconnect/%s'>".formatted(uuid))
           .contains("<host transport='unix' socket='" + socket + "'/>");
       assertThat(up.signal("TERM")).isZero();
     }

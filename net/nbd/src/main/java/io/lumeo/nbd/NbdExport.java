@@ -89,6 +89,17 @@ public interface NbdExport extends Closeable {
     return false;
   }
 
+  /// Whether a migration has replaced the volume with one elsewhere.
+  default boolean hasDeparted() throws IOException {
+    return false;
+  }
+
+  /// Tells the volume from all others, also from one that was recovered from a backup with its
+  /// UUID. It is the same after a restart.
+  default String identity() {
+    return uuid().orElse(name());
+  }
+
   /// Releases this connection's hold. The device is closed only if nothing else needs it.
   @Override
   void close() throws IOException;

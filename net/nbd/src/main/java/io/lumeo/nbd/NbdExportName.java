@@ -1,5 +1,6 @@
 package io.lumeo.nbd;
 
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// An export name: `[shared/][trim-zeroes/][writeback/][reconnect/]VOLUME[#HOLDER]`. QEMU and the
@@ -40,6 +41,13 @@ public record NbdExportName(
         parts.group(4) != null,
         parts.group(5),
         parts.group(6));
+  }
+
+  /// Returns an NBD URI with another export name, which must need no encoding. Any other address is
+  /// returned as it is.
+  public static String replaceIn(String address, String export) {
+    return address.replaceFirst(
+        "^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(export));
   }
 
   /// Returns this name with [#RECONNECT], unless it asks for `writeback/`.

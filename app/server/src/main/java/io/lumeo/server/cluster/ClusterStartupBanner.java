@@ -40,7 +40,7 @@ record ClusterStartupBanner(
             isNew ? "Created a cluster" : "Started the cluster",
             directory,
             processes(),
-            nbd(volume.map(VolumeInfo::name).orElse("NAME")),
+            nbd(volume),
             s3(),
             web(),
             directory.resolve(nodes.logDirectory().getFileName()),
@@ -62,13 +62,17 @@ record ClusterStartupBanner(
     return table.toString();
   }
 
-  private String nbd(String volume) {
+  /// By its UUID, a client that reconnects cannot reach another volume.
+  private String nbd(Optional<VolumeInfo> volume) {
+    var export = volume.map(VolumeInfo::uuid).orElse("NAME");
     var lines =
         new StringBuilder(
-            "NBD    %s  (any running gateway)\n"
-                .formatted(LocalCluster.nbdUri(cluster.directory().nbdSocket(), volume)));
+            "NBD    %s  (%sany running gateway)\n"
+                .formatted(
+                    LocalCluster.nbdUri(cluster.directory().nbdSocket(), export),
+                    volume.map(it -> it.name() + ", on ").orElse("")));
     for (var socket : cluster.nbdSockets().values()) {
-      lines.append("       ").append(LocalCluster.nbdUri(socket, volume)).append('\n');
+      lines.append("       ").append(LocalCluster.nbdUri(socket, export)).append('\n');
     }
     return lines.toString();
   }

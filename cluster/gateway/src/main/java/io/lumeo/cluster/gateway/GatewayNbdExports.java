@@ -16,10 +16,12 @@ import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /// The volumes and snapshots of a cluster as NBD exports, each by its [NbdExportNameResolver].
 ///
@@ -161,16 +163,24 @@ public final class GatewayNbdExports implements NbdExportProvider {
     /// Returns true if no master answers, because writes must not wait for one.
     @Override
     public boolean mayBeEncrypted() throws IOException {
+      return hasTags(
+          tags -> VolumeTags.isEncrypted(tags) && !VolumeTags.isIncompleteCopy(tags), true);
+    }
+
+    /// Returns false if no master answers, because a guest must be able to reconnect without one.
+    @Override
+    public boolean hasDeparted() throws IOException {
+      return hasTags(VolumeTags::hasDeparted, false);
+    }
+
+    private boolean hasTags(Predicate<Collection<String>> wanted, boolean withoutMasters)
+        throws IOException {
       return GatewayFutures.await(
           gateway
               .getCurrent(List.of(device.shared().uuid()))
-              .thenApply(found ->
-                  found.volumes().stream()
-                      .map(VolumeInfo::tags)
-                      .anyMatch(tags ->
-                          VolumeTags.isEncrypted(tags) && !VolumeTags.isIncompleteCopy(tags)))
-              .completeOnTimeout(true, TAGS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-              .exceptionally(_ -> true));
+              .thenApply(found -> found.volumes().stream().map(VolumeInfo::tags).anyMatch(wanted))
+              .completeOnTimeout(withoutMasters, TAGS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+              .exceptionally(_ -> withoutMasters));
     }
 
     @Override

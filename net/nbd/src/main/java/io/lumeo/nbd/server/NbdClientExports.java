@@ -110,6 +110,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
     var holders = server.holders();
     if (holders != null) {
       var peer = peer(grant, opened.isGuest());
+      rejectDeparted(export);
       bindName(export, peer);
       var joined = holders.connect(export, opened, peer);
       if (joined.isDetached()) {
@@ -124,18 +125,27 @@ final class NbdClientExports implements NbdNegotiationHandler {
     return export;
   }
 
-  /// Refuses a process that reconnects by a name that now stands for another volume. It then keeps
-  /// trying. An attachment needs no binding, because it opens a UUID.
+  /// A migration renames the old volume, which keeps out only the guests that use its name.
+  private void rejectDeparted(NbdExport export) throws IOException {
+    if (opened.isGuest() && opened.volume().equals(uuidOf(export)) && export.hasDeparted()) {
+      throw new StorageException.Denied(
+          "this volume has been migrated; give the guest the address of the new volume, or '%s%s' for the old data"
+              .formatted(NbdExportName.RECONNECT, export.name()));
+    }
+  }
+
+  /// Refuses a client of this host that reconnects by a name that now stands for another volume. It
+  /// then keeps trying. An attachment needs no binding, because only its own volume has its ID.
   private void bindName(NbdExport export, NbdPeer peer) throws IOException {
     endBinding(false); // that of an earlier attempt in this handshake
     if (opened.holder().isEmpty()
-        && (opened.reconnects() || peer.program().resumesLostConnections())
-        && socket.getLocalAddress() instanceof UnixDomainSocketAddress address) {
-      var process = peerLifetime();
-      if (process.pid() > 0) {
-        binding =
-            server.bindings().bind(process, address.getPath(), opened.volume(), uuidOf(export));
-      }
+        && peer.trust() != NbdPeer.Trust.REMOTE
+        && (opened.reconnects() || peer.program().resumesLostConnections())) {
+      var address =
+          socket.getLocalAddress() instanceof UnixDomainSocketAddress unix
+              ? unix.getPath().toAbsolutePath().normalize().toString()
+              : socket.getLocalAddress().toString();
+      binding = server.bindings().bind(peerLifetime(), address, opened.volume(), export.identity());
     }
   }
 

@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
 /// the socket may have another pool.
 ///
 /// Each binding is a private file in memory, named after its process. It outlives the server, and
-/// ends with that process, a reboot, or `NBD_CMD_DISC`. Thread-safe.
+/// ends with that process, a reboot, or `NBD_CMD_DISC`. Clients whose process is unknown, as on
+/// TCP, count as one process that never ends. Thread-safe.
 public final class ExportBindings {
   /// The only directory in memory that every user has, also without a login session.
   public static final Path SHARED_MEMORY = Path.of("/dev/shm");
@@ -56,23 +57,26 @@ public final class ExportBindings {
   /// Binds the export name of a process to a volume. If the directory is unusable, it only logs
   /// that: serving a volume depends on nothing but its storage.
   ///
-  /// @param socket the server's address
+  /// @param server its address
+  /// @param volume its [identity][io.lumeo.nbd.NbdExport#identity]
   /// @throws StorageException.Denied if the name is bound to another volume
   public synchronized BoundConnection bind(
-      HolderLifetime process, Path socket, String export, String uuid)
+      HolderLifetime client, String server, String export, String volume)
       throws StorageException.Denied {
-    var address = socket.toAbsolutePath().normalize() + "\0" + export + "\0";
+    // The scope of an unknown process is the server's own, which changes with its container.
+    var process = client.pid() > 0 ? client : new HolderLifetime(client.boot(), 0, 0, 0, "");
+    var address = server + "\0" + export + "\0";
     try {
       Path resumed = null;
       for (var file : disconnectedFilesOf(process)) {
         var content = Files.readString(file);
-        if (content.equals(address + uuid)) {
+        if (content.equals(address + volume)) {
           resumed = file;
         } else if (content.startsWith(address)) {
           throw refusal(file, process, export);
         }
       }
-      var file = resumed != null ? resumed : Files.writeString(create(process), address + uuid);
+      var file = resumed != null ? resumed : Files.writeString(create(process), address + volume);
       connected.add(file);
       return isClean -> end(file, isClean);
     } catch (StorageException.Denied e) {
@@ -90,8 +94,11 @@ public final class ExportBindings {
 
   private StorageException.Denied refusal(Path file, HolderLifetime process, String export) {
     var message =
-        "'%s' is not the volume that process %d had open under this name; serve that volume again, or restart the client"
-            .formatted(export, process.pid());
+        process.pid() > 0
+            ? "'%s' is not the volume that process %d had open under this name; serve that volume again, or restart the client"
+                .formatted(export, process.pid())
+            : "'%s' is not the volume that a guest had open under this name; serve that volume again, or stop that guest and delete %s"
+                .formatted(export, file);
     if (reported.add(file)) {
       LOG.log(Level.WARNING, message);
     }

@@ -16,23 +16,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ExportBindingsTest {
-  private static final Path SOCKET = Path.of("/pool/nbd.sock");
+  private static final String SOCKET = "/pool/nbd.sock";
 
-  private record Address(HolderLifetime process, Path socket, String name) {}
+  private record Address(HolderLifetime process, String socket, String name) {}
 
   @TempDir Path directory;
 
   @SeededTest(seeds = 10)
   void processGetsItsVolumeOrNoneUntilItDisconnectsOnPurpose(Random random) throws IOException {
-    var processes = List.of(ownProcess(), HolderLifetime.ofProcess(1));
+    var processes = List.of(ownProcess(), HolderLifetime.ofProcess(1), HolderLifetime.ofProcess(0));
     var bindings = new ExportBindings(directory);
     var expected = new HashMap<Address, String>();
     var open = new HashMap<Address, ExportBindings.BoundConnection>();
     for (int step = 0; step < 200; step++) {
       var address =
           new Address(
-              processes.get(random.nextInt(2)),
-              Path.of("/pool" + random.nextInt(2)),
+              processes.get(random.nextInt(processes.size())),
+              "/pool" + random.nextInt(2),
               "v" + random.nextInt(2));
       if (random.nextInt(20) == 0) {
         bindings = new ExportBindings(directory); // the server is killed

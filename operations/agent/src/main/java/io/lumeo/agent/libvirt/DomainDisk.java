@@ -71,8 +71,8 @@ public record DomainDisk(
     }
   }
 
-  /// Whether this disk has the source that `lumeo volume export` prints for a volume. A cluster's
-  /// volume may be served by any gateway.
+  /// Whether this disk has the source that `lumeo volume export` prints for a volume, by its UUID
+  /// or its name. A cluster's volume may be served by any gateway.
   public boolean isOn(Inventory inventory, Volume volume) {
     var address = volume.attributes().address();
     if (address == null || volume.isSnapshot()) {
@@ -83,7 +83,8 @@ public record DomainDisk(
       case "rbd" -> RbdAddress.parse(address).filter(rbd -> rbd.image().equals(source)).isPresent();
       case "nbd" ->
           address.startsWith("nbd")
-              && source.substring(source.indexOf('/') + 1).equals(volume.name())
+              && List.of(volume.uuid(), volume.name())
+                  .contains(source.substring(source.lastIndexOf('/') + 1))
               && (("socket=" + socket).equals(URI.create(address).getQuery())
                   || (socket.isEmpty() && volume.hasRemoteGuest())
                   || inventory

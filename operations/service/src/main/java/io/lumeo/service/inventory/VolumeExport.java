@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A volume's export: its address and the forms that qemu and libvirt take.
 ///
+/// An NBD address has the volume's UUID. A client that reconnects sends nothing but that export
+/// name, and a volume's name may have passed to another volume meanwhile.
+///
 /// @param address a URI, an [RbdAddress], or the path of a block device
 /// @param qemu the value of `-drive`
 /// @param libvirt a `disk` element
@@ -60,7 +63,13 @@ public record VolumeExport(
   /// The export of a volume with this address.
   public static VolumeExport of(String address, boolean readOnly, Volume volume) {
     var secret = UUID.nameUUIDFromBytes(volume.uuid().getBytes(StandardCharsets.UTF_8)).toString();
-    return create(address, readOnly, VolumeTags.isEncrypted(volume.tags()) ? secret : null);
+    return create(
+        // After a migration, only its new name opens the old volume for a guest.
+        VolumeTags.hasDeparted(volume.tags())
+            ? address
+            : NbdExportName.replaceIn(address, volume.uuid()),
+        readOnly,
+        VolumeTags.isEncrypted(volume.tags()) ? secret : null);
   }
 
   static VolumeExport create(String address, boolean readOnly, @Nullable String secret) {

@@ -91,7 +91,7 @@ public record GuestDiskService(LocalServiceContext context) {
     if (disk.protocol().equals("nbd") && !disk.source().startsWith(NbdExportName.RECONNECT)) {
       throw new StorageException.Unsupported(
           "disk %s of domain %s cannot grow while it runs; define it with the name '%s%s'"
-              .formatted(disk.target(), domain.name(), NbdExportName.RECONNECT, volume.name()));
+              .formatted(disk.target(), domain.name(), NbdExportName.RECONNECT, volume.uuid()));
     }
     return disk;
   }

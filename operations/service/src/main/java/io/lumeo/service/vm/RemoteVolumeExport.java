@@ -37,7 +37,7 @@ public record RemoteVolumeExport(
     var directory = credentials.toAbsolutePath().normalize().toString();
     return new RemoteVolumeExport(
         uris,
-        export.address()
+        uris.getFirst()
             + "?tls-certificates="
             + URLEncoder.encode(directory, UTF_8).replace("+", "%20").replace("%2F", "/"),
         "tls-creds-x509,id=lumeo-tls,endpoint=client,dir=" + directory.replace(",", ",,"),

@@ -158,7 +158,7 @@ class ClusterProcessesIT {
         .until(() -> children.stream().noneMatch(ClusterProcessesIT::runs));
 
     try (var up = up()) {
-      assertThat(up.output()).contains("Started the cluster", "nbd+unix:///kept?");
+      assertThat(up.output()).contains("Started the cluster", "(kept, on any running gateway)");
       var again = children(up);
 
       ProcessHandle.of(up.pid()).orElseThrow().destroy();

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -196,6 +197,34 @@ class VolumeHoldersIT {
       server = server.restart();
       assertThat(read.get()).contains("read 4096");
     }
+  }
+
+  @Test
+  void printedAddressFollowsItsVolumeUntilItMigrates() throws IOException {
+    var export =
+        lumeo("volume export vol0")
+            .expectSuccess()
+            .stdout()
+            .replaceFirst("(?s).*<source protocol='nbd' name='([^']+)'.*", "$1");
+    Function<String, ExternalTool.Result> guest =
+        command -> ExternalTool.named("qemu-io").run("-f", "raw", "-c", command, uri(export));
+    guest.apply("write -P 1 0 4k").expectSuccess();
+
+    lumeo("volume rename vol0 w").expectSuccess();
+    lumeo("volume create vol0 1G").expectSuccess();
+    guest.apply("read -P 1 0 4k").expectSuccess();
+
+    lumeo("snapshot rollback w@s -y").expectSuccess();
+    guest.apply("read -P 0 0 4k").expectSuccess();
+
+    lumeo("volume delete w").expectSuccess();
+    guest.apply("read 0 4k").expectExit(1);
+    lumeo("trash restore w").expectSuccess();
+    guest.apply("read -P 0 0 4k").expectSuccess();
+
+    lumeo("migration start w " + directory.resolve("new")).expectSuccess();
+    lumeo("migration finish w").expectSuccess();
+    assertThat(guest.apply("read 0 4k").expectExit(1).stderr()).contains("has been migrated");
   }
 
   @Test
