@@ -3,7 +3,7 @@ package io.lumeo.fuse;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.FuseDevice;
-import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
@@ -24,7 +24,8 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /// A FUSE mount of the cluster's files for the current user. It supports random reads and
-/// sequential writes; a file is stored atomically when it is closed.
+/// sequential writes; a file is stored atomically when it is closed. Requests wait while the
+/// cluster is unavailable, until the mount is closed.
 ///
 /// One thread opens, serves and closes the mount; any thread may call [#stop].
 public final class FuseMount implements Closeable {
@@ -36,6 +37,7 @@ public final class FuseMount implements Closeable {
   private static final String OPTIONS =
       "fsname=lumeo,subtype=lumeo,nosuid,nodev,default_permissions";
 
+  private final ClusterFileStore files;
   private final Path directory;
   private final FuseDevice device;
   private final FuseRequestHandler session;
@@ -48,7 +50,7 @@ public final class FuseMount implements Closeable {
   private boolean unmounted;
 
   private FuseMount(
-      VersionedFileStore files,
+      ClusterFileStore files,
       String prefix,
       Path directory,
       boolean readOnly,
@@ -59,22 +61,24 @@ public final class FuseMount implements Closeable {
         new FuseReplyEncoder(
             (int) Files.getAttribute(self, "unix:uid"), (int) Files.getAttribute(self, "unix:gid"));
     var processes = new ProcfsInspector(helpers);
+    this.files = files;
     this.directory = directory;
     session =
         new FuseRequestHandler(
             files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
     session.loadRoot();
+    files.waitThroughOutages(warnings);
     device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
   }
 
   /// Mounts the directory. Programs that access it block until [#serve] is called.
   ///
   /// @param prefix the path prefix to expose: empty, or ending with `/`
-  /// @param warnings receives the reasons for failed system calls, on any thread
+  /// @param warnings receives the reasons why system calls fail or wait, on any thread
   /// @throws StorageException if `directory` is not an empty directory, or FUSE is unavailable or
   ///   not permitted
   public static FuseMount open(
-      VersionedFileStore files,
+      ClusterFileStore files,
       String prefix,
       Path directory,
       boolean readOnly,
@@ -111,10 +115,11 @@ public final class FuseMount implements Closeable {
   }
 
   /// Completes pending requests, discards files that are still being written, and unmounts even if
-  /// the directory is in use.
+  /// the directory is in use. Requests that wait for the cluster fail.
   @Override
   public void close() throws IOException {
     stop();
+    files.stopWaiting();
     requests.close();
     session.discardUncommitted();
     device.close();

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What programs do to the mounted files of a cluster, for MountedFilesIT: in a mount namespace of its own.
-# Usage: mounted-files.sh read_write|read_only LUMEO SCRATCH
+# Usage: mounted-files.sh read_write|read_only|outages LUMEO SCRATCH
 set -eEu -o pipefail
 trap 'echo "line $LINENO: $BASH_COMMAND" >&2; cat log >&2' ERR
 lumeo=$2
@@ -114,6 +114,52 @@ read_only() {
   fusermount3 -u m
   wait "$server"
   [ ! -s log ]
+}
+
+cluster() { # stop|start, which the test carries out
+  touch "$1"
+  while [ -e "$1" ]; do sleep 0.1; done
+}
+
+waits() {
+  until grep -q 'waiting for the cluster' log; do sleep 0.1; done
+}
+
+outages() {
+  head -c 20000000 /dev/urandom >large
+  mounted
+  cp large m/old
+  exec 3<m/old 4>m/new
+  cat large >&4
+  cluster stop
+  cmp large - <&3 4>&- &
+  local reader=$!
+  mkdir m/directory 4>&- &
+  local creator=$!
+  cat large >&4 &
+  local writer=$!
+  waits
+  cluster start
+  wait "$reader"
+  wait "$creator"
+  wait "$writer"
+  exec 3<&- 4>&-
+  cat large large | cmp - m/new
+  fusermount3 -u m
+  wait "$server"
+
+  for release in kill umount; do
+    mounted
+    cluster stop
+    stat m/unknown 2>refusal &
+    local waiter=$!
+    waits
+    if [ $release = kill ]; then kill "$server"; else umount -c -f -l "$PWD/m"; fi
+    if wait "$waiter"; then false; fi
+    wait "$server"
+    [ -z "$(ls -A m)" ]
+    cluster start
+  done
 }
 
 "$1"

@@ -92,6 +92,13 @@ public final class StripeReader {
     return StripeParityCheck.of(this, stripe, row);
   }
 
+  /// Returns whether a fragment is on a datanode that is down or has just failed to respond.
+  public boolean hasUnresponsiveNode(Stripe stripe) {
+    return stripe.fragments().stream()
+        .flatMap(it -> it.current().stream())
+        .anyMatch(it -> rank(it) > 0);
+  }
+
   EventLoop loop() {
     return loop;
   }

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// An asynchronous client for the files of a cluster; [ClusterFileStore] is the blocking form.
@@ -56,10 +57,18 @@ public final class AsyncFileClient {
             gateway.masters(),
             settings.host(),
             settings.geometry(),
-            settings.timings());
+            settings.timings(),
+            new OutagePolicy(loop));
     reader = new FileSegmentReader(context);
     reporter = new DownloadReporter(context);
     compactor = new SegmentCompactor(context, reader, it -> writer(it, true));
+  }
+
+  /// Makes later requests, reads and uploads wait without a limit while the cluster is unavailable.
+  ///
+  /// @param warnings is told why they wait, at most once a minute
+  public void waitThroughOutages(Consumer<String> warnings) {
+    context.outages().waitFromNowOn(warnings);
   }
 
   public <R extends Record> CompletableFuture<R> call(ClusterFileRequest<R> request) {

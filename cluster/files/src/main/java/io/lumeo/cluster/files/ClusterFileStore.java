@@ -56,6 +56,9 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// The maximum time that cleanup blocks a caller. The masters clean up the rest later.
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
 
+  /// After [#stopWaiting], a call that takes this long counts as an outage.
+  private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
+
   private final AsyncFileClient client;
   private final EventLoopBridge bridge;
   private final Runnable onClose;
@@ -120,6 +123,20 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
           files.bridge.shutDown("the file client failed: " + thrown);
         });
     return files;
+  }
+
+  /// Makes later calls wait while the cluster is unavailable, like those of a hard NFS mount.
+  /// Refusals and damage remain errors.
+  ///
+  /// @param warnings is told why they wait, at most once a minute; must not block
+  public void waitThroughOutages(Consumer<String> warnings) {
+    client.loop().execute(() -> client.waitThroughOutages(warnings));
+  }
+
+  /// Prepares for [#close]: calls continue while the cluster serves them, but once any has waited
+  /// for ten seconds, all pending and later ones fail.
+  public void stopWaiting() {
+    bridge.shutDownIfStalled(STALL_TIMEOUT);
   }
 
   // Files

@@ -55,7 +55,7 @@ final class DownloadReporter {
       isReported = !downloads.isEmpty();
       client = client == 0 ? context.uniqueNumber() : client;
       context.ignoreResult(
-          context.callMaster(
+          context.tryMaster(
               new ClusterFileRequest.ReportDownloads(
                   client, ++sequence, List.copyOf(downloads.keySet()))));
     }

@@ -20,6 +20,7 @@ final class ErasureCodedSegmentReader {
   private record Row(Stripe stripe, int number) {}
 
   private final StripeReader stripes;
+  private final OutagePolicy outages;
   private final int blockBytes;
 
   /// Neighboring chunks are checked concurrently and share rows.
@@ -28,6 +29,7 @@ final class ErasureCodedSegmentReader {
   ErasureCodedSegmentReader(FileClientContext context) {
     stripes =
         new StripeReader(context.loop(), context.network(), context.geometry(), context.timings());
+    outages = context.outages();
     blockBytes = context.geometry().blockBytes();
   }
 
@@ -36,7 +38,11 @@ final class ErasureCodedSegmentReader {
             stripes.read(stripe, chunk.offset(), chunk.lengthBytes()),
             failure ->
                 unreadable(
-                    chunk, failure.code() == Code.DAMAGED, String.valueOf(failure.getMessage())))
+                    chunk,
+                    failure.code() == Code.DAMAGED
+                        ? Code.DAMAGED
+                        : outages.failureCode(stripes.hasUnresponsiveNode(stripe)),
+                    String.valueOf(failure.getMessage())))
         .thenCompose(
             bytes -> chunk.matches(bytes) ? completedFuture(bytes) : readWithout(chunk, stripe, 0));
   }
@@ -75,7 +81,7 @@ final class ErasureCodedSegmentReader {
   private CompletableFuture<MemorySegment> readWithout(
       ChecksummedFileChunk chunk, Stripe stripe, int suspect) {
     if (suspect == stripe.fragments().size()) {
-      return unreadable(chunk, true, "its fragments do not match the uploaded data");
+      return unreadable(chunk, Code.DAMAGED, "its fragments do not match the uploaded data");
     }
     var read = stripes.read(stripe.withoutFragment(suspect), chunk.offset(), chunk.lengthBytes());
     return FileClientContext.recover(read.thenApply(chunk::matches), _ -> completedFuture(false))
@@ -107,14 +113,16 @@ final class ErasureCodedSegmentReader {
   }
 
   private static CompletableFuture<MemorySegment> unreadable(
-      ChecksummedFileChunk chunk, boolean damaged, String reason) {
+      ChecksummedFileChunk chunk, Code code, String reason) {
     return ClusterException.failure(
-        damaged ? Code.DAMAGED : Code.FAILED,
+        code,
         "cannot read segment %d at file offset %d: %s; %s"
             .formatted(
                 chunk.segment().id(),
                 chunk.position(),
                 reason,
-                damaged ? "upload the file again" : "start the datanodes that are down"));
+                code == Code.DAMAGED
+                    ? "upload the file again"
+                    : "start the datanodes that are down"));
   }
 }

@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +20,7 @@ final class EventLoopBridge {
   private final Consumer<CompletableFuture<?>> onStarted;
   private final Map<Object, CompletableFuture<?>> unfinished = new ConcurrentHashMap<>();
   private volatile @Nullable ClusterException ended;
+  private volatile @Nullable Duration timeout;
 
   EventLoopBridge(EventLoop loop, Consumer<CompletableFuture<?>> onStarted) {
     this.onStarted = onStarted;
@@ -38,6 +40,7 @@ final class EventLoopBridge {
     if (failure == null) {
       loop.execute(
           () -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
+      applyTimeout(result);
       onStarted.accept(result);
     } else {
       result.completeExceptionally(failure);
@@ -45,11 +48,25 @@ final class EventLoopBridge {
     return result;
   }
 
-  /// Fails all pending and future calls because the loop has stopped.
+  /// Shuts down as soon as any call, pending or future, takes longer than `limit` from now on.
+  void shutDownIfStalled(Duration limit) {
+    timeout = limit;
+    unfinished.values().forEach(this::applyTimeout);
+  }
+
+  /// Fails all pending and future calls.
   void shutDown(String reason) {
     var failure = new ClusterException(Code.UNREACHABLE, reason);
     ended = failure;
     unfinished.values().forEach(result -> result.completeExceptionally(failure));
+  }
+
+  private void applyTimeout(CompletableFuture<?> call) {
+    var limit = timeout;
+    if (limit != null) {
+      var timer = loop.schedule(limit, () -> shutDown("stopped waiting for the cluster"));
+      var _ = call.whenComplete((_, _) -> timer.cancel());
+    }
   }
 
   static <T> T await(CompletableFuture<T> result) throws IOException {

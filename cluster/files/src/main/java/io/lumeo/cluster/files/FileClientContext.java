@@ -25,9 +25,15 @@ record FileClientContext(
     MasterClient masters,
     String host,
     ExtentGeometry geometry,
-    ClusterTimeouts timings) {
-  /// Sends a request to the leader, retrying through an election.
+    ClusterTimeouts timings,
+    OutagePolicy outages) {
+  /// Sends a request to the leader. A repeated change keeps its id, so it is applied once.
   <R extends Record> CompletableFuture<R> callMaster(ClusterFileRequest<R> request) {
+    return outages.run(() -> tryMaster(request));
+  }
+
+  /// Retries only through an election, so that periodic requests do not pile up in an outage.
+  <R extends Record> CompletableFuture<R> tryMaster(ClusterFileRequest<R> request) {
     return masters.callHedged(
         request, timings.heartbeat(), timings.down(), timings.down().multipliedBy(3));
   }

@@ -44,11 +44,11 @@ final class FileSegmentReader {
   }
 
   /// Reads verified data from the first intact replica. Fails with `DAMAGED` if all replicas are
-  /// corrupt, and otherwise with `FAILED`, in which case the segment may have moved.
+  /// corrupt, and otherwise with the [OutagePolicy#failureCode]; the segment may then have moved.
   CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk) {
     var stripe = chunk.segment().stripe();
     return stripe == null
-        ? read(chunk, readOrder(chunk), new ArrayList<>(), true)
+        ? read(chunk, readOrder(chunk), new ArrayList<>(), new ArrayList<>())
         : erasureReader.read(chunk, stripe);
   }
 
@@ -80,9 +80,9 @@ final class FileSegmentReader {
       ChecksummedFileChunk chunk,
       List<ReplicaLocation> rest,
       List<DamagedFileRange> defects,
-      boolean gone) {
+      List<ClusterException> failures) {
     if (rest.isEmpty()) {
-      return failedFuture(unreadable(chunk, defects, gone));
+      return failedFuture(unreadable(chunk, defects, failures));
     }
     var replica = rest.getFirst();
     var others = rest.subList(1, rest.size());
@@ -92,10 +92,11 @@ final class FileSegmentReader {
         () ->
             verify(chunk, replica, reply.resultNow(), defects)
                 ? reply
-                : read(chunk, others, defects, false),
+                : read(chunk, others, defects, failures),
         failure -> {
           defects.add(toDefect(chunk, replica, failure));
-          return read(chunk, others, defects, gone && failure.code() == Code.NOT_FOUND);
+          failures.add(failure);
+          return read(chunk, others, defects, failures);
         });
   }
 
@@ -149,11 +150,14 @@ final class FileSegmentReader {
     return replicas;
   }
 
-  private static ClusterException unreadable(
-      ChecksummedFileChunk chunk, List<DamagedFileRange> defects, boolean gone) {
+  private ClusterException unreadable(
+      ChecksummedFileChunk chunk, List<DamagedFileRange> defects, List<ClusterException> failures) {
+    boolean gone =
+        failures.stream().filter(it -> it.code() == Code.NOT_FOUND).count() == defects.size();
+    boolean mayReturn = failures.stream().anyMatch(OutagePolicy::isOutage);
     boolean damaged = !defects.isEmpty() && defects.stream().allMatch(DamagedFileRange::damaged);
     return new ClusterException(
-        damaged ? Code.DAMAGED : Code.FAILED,
+        damaged ? Code.DAMAGED : context.outages().failureCode(mayReturn),
         "no replica of segment %d is readable at file offset %d (%s); %s"
             .formatted(
                 chunk.segment().id(),

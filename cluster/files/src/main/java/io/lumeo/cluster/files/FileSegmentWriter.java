@@ -104,9 +104,10 @@ final class FileSegmentWriter {
       @Nullable FileSpanHeader named,
       IntFunction<CompletableFuture<List<Remedy>>> remedies,
       Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
-    return new SpanWrite(
-            bytes, checksums, order, headerFor(bytes, checksums, named), remedies, change)
-        .begin();
+    var header = headerFor(bytes, checksums, named);
+    return context
+        .outages()
+        .run(() -> new SpanWrite(bytes, checksums, order, header, remedies, change).begin());
   }
 
   /// Releases the segment so that another writer can append to it.
@@ -230,7 +231,7 @@ final class FileSegmentWriter {
                   .loop()
                   .onComplete(
                       context
-                          .callMaster(new ClusterFileRequest.GetWriteCapacity())
+                          .tryMaster(new ClusterFileRequest.GetWriteCapacity())
                           .thenCompose(it -> failIfTooFew(write, it.inService())),
                       _ -> watchDatanodes(write),
                       _ -> watchDatanodes(write));
@@ -306,11 +307,16 @@ final class FileSegmentWriter {
       if (failures < MAX_ATTEMPTS) {
         return begin();
       }
+      boolean isRefused =
+          failure.code() == Code.DENIED
+              || failure.code() == Code.REFUSED
+              || failure.code() == Code.INVALID;
       // To a caller NOT_FOUND would mean the file or the upload, and STALE its precondition.
       return failure.code() == Code.NO_SPACE
           ? failedFuture(failure)
           : ClusterException.failure(
-              Code.FAILED, "cannot write file data: " + failure.getMessage());
+              context.outages().failureCode(!isRefused),
+              "cannot write file data: " + failure.getMessage());
     }
   }
 

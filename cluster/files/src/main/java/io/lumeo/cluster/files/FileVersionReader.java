@@ -39,7 +39,8 @@ public final class FileVersionReader {
   }
 
   /// Reads a range of the file, as consecutive buffers that are backed by arrays. Fails with
-  /// `DAMAGED` if all replicas are corrupt, and with `FAILED` if none responds for several seconds.
+  /// `DAMAGED` if all replicas are corrupt, and with `FAILED` if none responds for several seconds,
+  /// unless the client [waits][AsyncFileClient#waitThroughOutages].
   public CompletableFuture<List<ByteBuffer>> read(long position, int lengthBytes) {
     var parts = new TreeMap<Long, ByteBuffer>();
     long end = position + lengthBytes;
@@ -47,7 +48,7 @@ public final class FileVersionReader {
             position,
             end,
             chunk ->
-                read(chunk, 0)
+                readThroughOutages(chunk)
                     .thenAccept(bytes -> {
                       long from = Math.max(position, chunk.position());
                       var part =
@@ -92,6 +93,10 @@ public final class FileVersionReader {
     return rest >= end
         ? done
         : done.thenCompose(_ -> locate(rest)).thenCompose(_ -> forEachChunk(rest, end, work));
+  }
+
+  private CompletableFuture<MemorySegment> readThroughOutages(ChecksummedFileChunk chunk) {
+    return context.outages().run(() -> read(chunk, 0));
   }
 
   private CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk, int failures) {

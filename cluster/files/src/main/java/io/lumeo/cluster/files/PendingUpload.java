@@ -51,7 +51,8 @@ public final class PendingUpload {
     this.rule = rule;
     this.context = context;
     this.writers = writers;
-    this.id = context.uniqueNumber();
+    this.id =
+        ClusterFileChange.AppendSpan.uploadId(context.uniqueNumber(), context.outages().waits());
   }
 
   /// Appends at least one byte. After a failure the upload must be discarded.
@@ -109,7 +110,7 @@ public final class PendingUpload {
   }
 
   /// Discards the upload; other calls may be in progress. If this fails or loses a race, the
-  /// masters discard the upload a minute later.
+  /// masters discard the upload when it expires.
   public CompletableFuture<Ack> discard() {
     ended = true;
     return begun
@@ -172,7 +173,7 @@ public final class PendingUpload {
             () -> {
               if (!ended) {
                 context.ignoreResult(
-                    context.callMaster(new ClusterFileRequest.RenewPendingUploads(List.of(id))));
+                    context.tryMaster(new ClusterFileRequest.RenewPendingUploads(List.of(id))));
                 scheduleRenewal();
               }
             });

@@ -39,7 +39,8 @@ class FileSegmentReaderTest {
               new MasterClient(loop, network, List.of("master")),
               "host-a",
               ExtentGeometry.STANDARD,
-              ClusterTimeouts.STANDARD));
+              ClusterTimeouts.STANDARD,
+              new OutagePolicy(loop)));
   private final FileSegment segment =
       new FileSegment(
           1, 2, new RedundancyPolicy(2, null), new ExtentMapEntry(0, 1, 1, false, REPLICAS), null);

@@ -1,6 +1,7 @@
 package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.ClusterAdminClient;
@@ -24,6 +25,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,6 +69,38 @@ class MountedFilesIT {
           run(List.of(), "read_write", scratch);
           run(List.of(), "read_only", scratch);
         });
+  }
+
+  @Nightly
+  @Test
+  void callsWaitForTheClusterUntilTheMountEnds(@TempDir Path scratch) throws IOException {
+    try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 0)) {
+      ExternalTool.named("cp")
+          .run("-r", cluster.credentials(), scratch.resolve("admin"))
+          .expectSuccess();
+      var script = CompletableFuture.runAsync(() -> run(List.of(), "outages", scratch));
+      var names = List.of("master-1", "datanode-1", "datanode-2", "datanode-3");
+      var stop = scratch.resolve("stop");
+      var start = scratch.resolve("start");
+      while (!script.isDone()) {
+        await()
+            .atMost(TestTimeouts.LONG_JOB)
+            .until(() -> script.isDone() || Files.exists(stop) || Files.exists(start));
+        if (Files.exists(stop)) {
+          for (var name : names) {
+            cluster.stop(name);
+          }
+          Files.delete(stop);
+        } else if (Files.exists(start)) {
+          for (var name : names) {
+            cluster.start(name);
+          }
+          cluster.awaitReady();
+          Files.delete(start);
+        }
+      }
+      script.join();
+    }
   }
 
   private void withCluster(Path directory, Consumer<Path> work) throws IOException {

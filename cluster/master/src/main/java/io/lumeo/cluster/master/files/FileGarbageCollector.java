@@ -33,6 +33,10 @@ final class FileGarbageCollector {
   /// How long a pending upload or a download survives without renewal, in lease periods.
   private static final int CLIENT_TIMEOUT_LEASES = 20;
 
+  /// The same for the upload of a mount, whose writes have completed. Linux's NFS server keeps the
+  /// state of a silent client as long.
+  private static final Duration WAITING_CLIENT_TIMEOUT = Duration.ofDays(1);
+
   /// Expiry runs once per this many scans.
   private static final int SCANS_PER_EXPIRY = 12;
 
@@ -256,9 +260,12 @@ final class FileGarbageCollector {
   private List<ClusterFileChange> expiredUploadChanges() {
     var pendingUploads = files().pendingUploads();
     renewedNanos.keySet().retainAll(pendingUploads);
-    var timeout = term.timings().lease().multipliedBy(CLIENT_TIMEOUT_LEASES);
     var changes = new ArrayList<ClusterFileChange>();
     for (long uploadId : pendingUploads) {
+      var timeout =
+          ClusterFileChange.AppendSpan.clientWaits(uploadId)
+              ? WAITING_CLIENT_TIMEOUT
+              : term.timings().lease().multipliedBy(CLIENT_TIMEOUT_LEASES);
       if (term.hasElapsed(timeout, renewedNanos.computeIfAbsent(uploadId, _ -> term.nanos()))) {
         LOG.log(Level.INFO, "discarding an upload whose client stopped responding");
         changes.add(new ClusterFileChange.DiscardPendingUpload(uploadId));

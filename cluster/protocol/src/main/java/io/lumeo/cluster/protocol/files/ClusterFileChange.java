@@ -25,10 +25,24 @@ public sealed interface ClusterFileChange {
   /// Adds a span to a pending upload: data that has no path yet and is kept while its writer is
   /// alive.
   ///
-  /// @param pendingUpload a random id
+  /// @param pendingUpload see [#uploadId]
   /// @param index the span's index; 0 creates the pending upload
   record AppendSpan(long pendingUpload, int index, WrittenSpan written)
-      implements ClusterFileChange {}
+      implements ClusterFileChange {
+
+    /// Returns the id of a pending upload. Its sign tells every later leader how long to keep it.
+    ///
+    /// @param random a positive number
+    /// @param clientWaits whether the client waits through outages, and cannot send the data again
+    public static long uploadId(long random, boolean clientWaits) {
+      return clientWaits ? -random : random;
+    }
+
+    /// Returns whether the client of a pending upload waits through outages.
+    public static boolean clientWaits(long uploadId) {
+      return uploadId < 0;
+    }
+  }
 
   record DiscardPendingUpload(long pendingUpload) implements ClusterFileChange {}
 
