@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
-import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.testing.ScriptedNetwork;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -27,21 +25,7 @@ class ExtentWriterTest {
 
   @BeforeEach
   void open() {
-    var grant =
-        new MasterRequest.VolumeAttachment(
-            new VolumeLease("v", 1), "v", 4096, false, false, 0L, null, null, List.of(), null);
-    var lease =
-        new GatewayLease(
-            gateway.context,
-            grant,
-            _ -> {
-              throw new AssertionError("the lease does not expire");
-            });
-    var table = new VolumeExtentMapCache(gateway.context, lease);
-    var loaded = table.load(4096);
-    network.next().answer(new MasterRequest.SlotPage(List.of(slot(0, 2))));
-    assertThat(loaded).isCompleted();
-    writer = new ExtentWriter(gateway.context, lease, table, 0);
+    writer = gateway.writer();
     writer.submit(write);
     network.next().answer(slot(1, 2));
   }

@@ -1,9 +1,14 @@
 package io.lumeo.cluster.gateway;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
@@ -30,4 +35,25 @@ final class GatewayFixture {
           new SaturationDetector(ClusterTimeouts.STANDARD),
           ExtentGeometry.STANDARD,
           ClusterTimeouts.STANDARD);
+
+  /// Returns the writer of a volume with one extent, which was never written.
+  ExtentWriter writer() {
+    var grant =
+        new MasterRequest.VolumeAttachment(
+            new VolumeLease("v", 1), "v", 4096, false, false, 0L, null, null, List.of(), null);
+    var lease =
+        new GatewayLease(
+            context,
+            grant,
+            _ -> {
+              throw new AssertionError("the lease does not expire");
+            });
+    var table = new VolumeExtentMapCache(context, lease);
+    var loaded = table.load(4096);
+    network
+        .next()
+        .answer(new MasterRequest.SlotPage(List.of(new ExtentMapEntry(0, 1, 0, false, REPLICAS))));
+    assertThat(loaded).isCompleted();
+    return new ExtentWriter(context, lease, table, 0);
+  }
 }
