@@ -110,7 +110,10 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
   private void loadExternal() throws IOException, GeneralSecurityException {
     var wanted = directory.externalDigest();
     if (!wanted.equals(source)) {
-      use(directory.serverFiles().readEntry(), directory.externalAuthorities());
+      use(
+          directory.serverFiles().readEntry(),
+          new NbdClientTrustManager(
+              directory.externalAuthorities(), directory.externalRevocationLists(), clock));
       source = wanted;
     }
   }
@@ -127,12 +130,12 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
       var chain = PemCodec.certificates(issuer.issue(PemCodec.of(keys.getPublic()), all));
       use(
           new KeyStore.PrivateKeyEntry(keys.getPrivate(), new X509Certificate[] {chain.getFirst()}),
-          List.of(chain.getLast()));
+          new NbdClientTrustManager(List.of(chain.getLast()), List.of(), clock));
       source = wanted;
     }
   }
 
-  private void use(KeyStore.PrivateKeyEntry own, List<X509Certificate> authorities)
+  private void use(KeyStore.PrivateKeyEntry own, TrustManager clients)
       throws IOException, GeneralSecurityException {
     var password = new char[0]; // the store never leaves memory
     var store = KeyStore.getInstance("JKS");
@@ -142,10 +145,7 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
     keys.init(store, password);
 
     var created = SSLContext.getInstance("TLS");
-    created.init(
-        keys.getKeyManagers(),
-        new TrustManager[] {new NbdClientTrustManager(authorities, clock)},
-        null);
+    created.init(keys.getKeyManagers(), new TrustManager[] {clients}, null);
     context = created;
   }
 }

@@ -14,6 +14,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +27,7 @@ import java.util.UUID;
 /// use, or the certificates from an external CA under QEMU's file names.
 public record NbdServerDirectory(Path path) {
   private static final String AUTHORITY = "authority.key";
+  private static final String REVOCATION_LISTS = "ca-crl.pem";
   private static final int MAX_BYTES = 1 << 16;
 
   /// The directory in that of a pool or gateway.
@@ -73,6 +75,18 @@ public record NbdServerDirectory(Path path) {
     return read(path.resolve(NbdClientCertificate.CA_FILE));
   }
 
+  /// Returns the CRLs of the external CAs; none if no file is installed.
+  List<X509CRL> externalRevocationLists() throws IOException {
+    var file = path.resolve(REVOCATION_LISTS);
+    try {
+      return hasRevocationLists() ? PemCodec.revocationLists(text(file)) : List.of();
+    } catch (GeneralSecurityException e) {
+      throw new StorageException.InvalidArgument(
+          "%s cannot be used: %s; install a revocation list in PEM format"
+              .formatted(file, e.getMessage()));
+    }
+  }
+
   /// A value that changes whenever an installed file does.
   String externalDigest() throws IOException {
     try (var directory = TrustedDirectory.open(path)) {
@@ -81,7 +95,12 @@ public record NbdServerDirectory(Path path) {
     return Sha256.hex(
         text(serverFiles().chain())
             + text(serverFiles().key())
-            + text(path.resolve(NbdClientCertificate.CA_FILE)));
+            + text(path.resolve(NbdClientCertificate.CA_FILE))
+            + (hasRevocationLists() ? text(path.resolve(REVOCATION_LISTS)) : ""));
+  }
+
+  private boolean hasRevocationLists() {
+    return Files.exists(path.resolve(REVOCATION_LISTS), LinkOption.NOFOLLOW_LINKS);
   }
 
   /// The server and a command may both be the first to need the CA.

@@ -2,15 +2,18 @@ package io.lumeo.certificates;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.cert.CRLException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -90,6 +93,16 @@ public final class PemCodec {
   public static PublicKey publicKey(String text) throws GeneralSecurityException {
     return KeyFactory.getInstance(ALGORITHM)
         .generatePublic(new X509EncodedKeySpec(decode(PUBLIC_KEY, text)));
+  }
+
+  /// Returns all certificate revocation lists in `text`; at least one.
+  static List<X509CRL> revocationLists(String text) throws GeneralSecurityException {
+    var bytes = new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
+    var all = CertificateFactory.getInstance("X.509").generateCRLs(bytes);
+    if (all.isEmpty()) {
+      throw new CRLException("it contains no revocation list");
+    }
+    return all.stream().map(X509CRL.class::cast).toList();
   }
 
   private static String encode(String label, byte[] bytes) {

@@ -5,16 +5,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
+import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -112,6 +123,31 @@ class NbdCredentialsTest {
   }
 
   @Test
+  void revocationListOfAnExternalCaIsAppliedWhenItChanges() throws Exception {
+    var stolen = NbdClientCertificate.create("web1", DAY, pool()::issueClientCertificate);
+    var other = NbdClientCertificate.create("web2", DAY, pool()::issueClientCertificate);
+    var keys = PemCodec.newKeyPair();
+    install("server-cert.pem", serverCertificate(keys));
+    install("server-key.pem", PemCodec.of(keys));
+    install("ca-cert.pem", stolen.files().get("ca-cert.pem"));
+    var credentials =
+        new NbdServerCredentials(pool(), List.of(), pool()::issueServerCertificate, () -> now);
+    handshake(credentials.get(), stolen);
+
+    install("ca-crl.pem", revocationList(certificate(stolen, "client-cert.pem")));
+    assertThatThrownBy(() -> handshake(credentials.get(), stolen))
+        .hasMessageContaining("CN=web1 is revoked");
+    handshake(credentials.get(), other);
+
+    for (var damaged : List.of("", "damaged")) {
+      install("ca-crl.pem", damaged);
+      assertThatThrownBy(credentials::refresh).hasMessageContaining("ca-crl.pem cannot be used");
+      assertThatThrownBy(() -> handshake(credentials.get(), stolen))
+          .hasMessageContaining("revoked");
+    }
+  }
+
+  @Test
   void damagedCaIsNotReplaced() throws IOException {
     install("authority.key", "damaged");
 
@@ -141,13 +177,56 @@ class NbdCredentialsTest {
     return credentials.get();
   }
 
+  private String revocationList(X509Certificate revoked) throws Exception {
+    var key = PemCodec.privateKey(Files.readString(pool().path().resolve("authority.key")));
+    var list =
+        new JcaX509v2CRLBuilder(revoked.getIssuerX500Principal(), Date.from(now))
+            .addCRLEntry(revoked.getSerialNumber(), Date.from(now), CRLReason.keyCompromise)
+            .build(new JcaContentSignerBuilder("SHA256withECDSA").build(key));
+    return "-----BEGIN X509 CRL-----\n%s\n-----END X509 CRL-----\n"
+        .formatted(Base64.getMimeEncoder().encodeToString(list.getEncoded()));
+  }
+
+  /// Runs a TLS handshake in memory.
+  private static void handshake(SSLContext serverContext, NbdClientCertificate client)
+      throws Exception {
+    var store = KeyStore.getInstance("JKS");
+    store.load(null, null);
+    store.setCertificateEntry("ca", certificate(client, "ca-cert.pem"));
+    store.setKeyEntry(
+        "client",
+        PemCodec.privateKey(client.files().get("client-key.pem")),
+        new char[0],
+        new X509Certificate[] {certificate(client, "client-cert.pem")});
+    var keys = KeyManagerFactory.getInstance("SunX509");
+    keys.init(store, new char[0]);
+    var trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(store);
+    var clientContext = SSLContext.getInstance("TLS");
+    clientContext.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+    var ends = List.of(clientContext.createSSLEngine(), serverContext.createSSLEngine());
+    ends.getFirst().setUseClientMode(true);
+    ends.getLast().setUseClientMode(false);
+    ends.getLast().setNeedClientAuth(true);
+    for (int step = 0; step < 20; step++) {
+      var record = ByteBuffer.allocate(1 << 16);
+      var receiver = ends.get(1 - step % 2);
+      ends.get(step % 2).wrap(ByteBuffer.allocate(0), record);
+      receiver.unwrap(record.flip(), ByteBuffer.allocate(1 << 16));
+      Stream.generate(receiver::getDelegatedTask)
+          .takeWhile(Objects::nonNull)
+          .forEach(Runnable::run);
+    }
+    assertThat(ends.getLast().getSession().getPeerCertificates()).isNotEmpty();
+  }
+
   private void install(String name, String text) throws IOException {
     Files.writeString(Files.createDirectories(pool().path()).resolve(name), text);
   }
 
   private void check(NbdClientCertificate withCa, X509Certificate... chain)
       throws GeneralSecurityException {
-    new NbdClientTrustManager(List.of(certificate(withCa, "ca-cert.pem")), () -> now)
+    new NbdClientTrustManager(List.of(certificate(withCa, "ca-cert.pem")), List.of(), () -> now)
         .checkClientTrusted(chain, "EC");
   }
 

@@ -60,7 +60,7 @@ class ClusterNbdCertificatesTest {
 
   private void check(NbdClientCertificate withCa, X509Certificate... chain)
       throws GeneralSecurityException {
-    new NbdClientTrustManager(List.of(certificate(withCa, "ca-cert.pem")), () -> now)
+    new NbdClientTrustManager(List.of(certificate(withCa, "ca-cert.pem")), List.of(), () -> now)
         .checkClientTrusted(chain, "EC");
   }
 
