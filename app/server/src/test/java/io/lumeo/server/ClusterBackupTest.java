@@ -19,6 +19,7 @@ import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.MasterStateExporter;
+import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -31,6 +32,7 @@ import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -182,7 +184,7 @@ class ClusterBackupTest {
           .containsPattern("db +1 +0")
           .contains("may contain files newer than the backup: ~segment-")
           .containsPattern(made + " +1 GiB +256 KiB +a volume");
-      assertThat(cluster.lumeo("cluster status")).contains("has found 2 extents");
+      assertThat(cluster.run("cluster status").output()).contains("has found 2 extents");
       assertThat(cluster.read("db", 0)).isEqualTo(2);
       assertThat(cluster.read("monday", 0)).isEqualTo(1);
       assertThat(download(cluster, "notes")).isEqualTo(TEXT);
@@ -506,18 +508,60 @@ class ClusterBackupTest {
       assertThat(cluster.read("db", 0)).isEqualTo(1);
 
       cluster.nodes().stop("datanode-1");
-      cluster.nodes().stop("master-1");
       BackupWorkDirectories.delete(node.dataDirectory());
       Files.move(directory.resolve("image"), node.dataDirectory());
-      BackupWorkDirectories.delete(
-          cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
-      var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
-      cluster.nodes().start("master-1");
+      restoreMaster(cluster);
       cluster.nodes().start("datanode-1");
       cluster.lumeo("cluster restore");
       assertThat(cluster.read("db", 0)).isEqualTo(1);
     }
+  }
+
+  @Test
+  void diskThatMissedARestoreIsRejectedAndKeepsItsData() throws Exception {
+    try (var cluster = ClusterFixture.start(directory, 1, 1)) {
+      cluster.lumeo("volume create db 1M -O replicas=1");
+      cluster.lumeo("cluster backup DIR/metadata");
+      cluster.write("db", 0, 1);
+      cluster.awaitUnused("db");
+      var node = cluster.nodes().layout().node("datanode-1");
+      var config = (NodeConfiguration.DatanodeConfig) node.role();
+      var first = config.disks().getFirst();
+      var second =
+          RecordCopy.of(first)
+              .set(NodeConfiguration.DiskConfig::name)
+              .to("disk-2")
+              .set(NodeConfiguration.DiskConfig::directory)
+              .to(directory.resolve("disk-2"))
+              .build();
+
+      cluster.nodes().stop(node.id());
+      restoreMaster(cluster);
+      cluster.nodes().start(node.withRole(config.withDisks(List.of(second))));
+      cluster.lumeo("cluster restore --without datanode-1 --yes");
+      await().until(() -> counters(cluster, node.id()).value().contains("="));
+      cluster.nodes().stop(node.id());
+      var fatal = new ConcurrentLinkedQueue<Throwable>();
+      try (var _ = NodeSupervisor.start(node, fatal::add)) {
+        await().until(() -> !fatal.isEmpty());
+      }
+      assertThat(fatal).singleElement().asString().contains("lumeo cluster resolve-disks");
+
+      restoreMaster(cluster);
+      assertThat(resolve(node.id(), "--accept")).contains("disk-1 is accepted");
+      cluster.nodes().start(node.id());
+      cluster.lumeo("cluster restore");
+      assertThat(cluster.read("db", 0)).isEqualTo(1);
+    }
+  }
+
+  private void restoreMaster(ClusterFixture cluster) throws IOException {
+    cluster.nodes().stop("master-1");
+    BackupWorkDirectories.delete(
+        cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
+    var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
+    assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
+    cluster.nodes().start("master-1");
   }
 
   private String resolve(String node, String how) {

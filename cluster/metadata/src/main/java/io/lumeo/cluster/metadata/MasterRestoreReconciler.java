@@ -104,6 +104,7 @@ public final class MasterRestoreReconciler {
     tables.volumes.values().forEach(row -> row.storedHolders = row.storedHolders.detach(_ -> true));
     mergeRevocations();
     removeDiskCounters();
+    markAbsentDisks();
     tables.files.suspendKeys(); // keys may have been revoked since the backup
     tables.backups.isExpiryPaused = true;
     registerDatanodes();
@@ -330,6 +331,20 @@ public final class MasterRestoreReconciler {
   private void removeDiskCounters() {
     List.copyOf(tables.files.properties(DatanodePropertyKeys.COUNTERS_PREFIX).keySet())
         .forEach(key -> tables.files.setProperty(key, null));
+  }
+
+  /// The replicas on such a disk may be the newest, but would be deleted as garbage if it returned.
+  private void markAbsentDisks() {
+    for (var status : reportSet.nodes()) {
+      var marks =
+          reportSet.absentDisks(status.node()).stream()
+              .map(DatanodePropertyKeys::missedRestore)
+              .toList();
+      if (!marks.isEmpty()) {
+        tables.files.setProperty(
+            DatanodePropertyKeys.counters(status.node()), String.join(" ", marks));
+      }
+    }
   }
 
   /// A file that was deleted or compacted since the backup is no longer in its recorded segment.

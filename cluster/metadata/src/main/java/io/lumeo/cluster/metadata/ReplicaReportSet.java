@@ -35,6 +35,7 @@ public final class ReplicaReportSet {
 
   private final TreeMap<String, DatanodeStatus> nodes = new TreeMap<>();
   private final TreeMap<Long, List<ReportedReplica>> replicas = new TreeMap<>();
+  private final TreeMap<String, Set<String>> absentDisks = new TreeMap<>();
   private @Nullable List<EnrolledPeer> revoked = List.of();
   private long maxCommandIndex;
   private long maxPid;
@@ -58,6 +59,15 @@ public final class ReplicaReportSet {
   /// Sets the revocations that the master stored with its certificate, or null if the CA is new.
   public void setRevoked(@Nullable List<EnrolledPeer> known) {
     revoked = known;
+  }
+
+  /// Records the disks that are missing from the report of a datanode.
+  public void setAbsentDisks(String node, Set<String> disks) {
+    absentDisks.put(node, disks);
+  }
+
+  Set<String> absentDisks(String node) {
+    return absentDisks.getOrDefault(node, Set.of());
   }
 
   @Nullable List<EnrolledPeer> revoked() {

@@ -175,6 +175,11 @@ final class DiskRollbackCounter implements Closeable {
     return OptionalLong.of(lastReported);
   }
 
+  /// Returns a value that makes the disk count as rolled back once the masters store it.
+  long unreachedValue() {
+    return count.value() + STEP_FOR_MASTERS;
+  }
+
   /// Invalidates all earlier copies of the disk. A failure is only logged, because a full file
   /// system must still serve its replicas.
   void increment() {

@@ -23,15 +23,19 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A datanode service decorator that holds requests until the masters confirm that no disk was
 /// rolled back. The masters store each [DiskRollbackCounter], because a machine that is reverted as
-/// a whole cannot detect this itself. Confined to the event loop.
+/// a whole cannot detect this itself. A disk that missed a restore of the masters is rejected in
+/// the same way. Confined to the event loop.
 final class DiskRollbackGuard implements RpcHandler {
   private static final System.Logger LOG = System.getLogger(DiskRollbackGuard.class.getName());
 
@@ -53,6 +57,9 @@ final class DiskRollbackGuard implements RpcHandler {
               .formatted(node, String.join(", ", disks)));
     }
   }
+
+  /// The disks that may not serve, and the next value of the masters' property.
+  private record Comparison(List<String> rolledBack, List<String> missedRestore, String property) {}
 
   private final EventLoop loop;
   private final HeartbeatMonitor heartbeats;
@@ -159,15 +166,23 @@ final class DiskRollbackGuard implements RpcHandler {
       loop.schedule(timings.heartbeat().dividedBy(4), this::check);
       return;
     }
-    var counts = parse(known == null ? "" : known);
     loop.onComplete(
-        loop.runBlocking(() -> findRolledBack(counts)),
-        behind -> {
-          if (behind.isEmpty()) {
-            publish(known, format(counts));
-          } else {
+        loop.runBlocking(() -> compareDisks(known == null ? "" : known)),
+        result -> {
+          if (!result.rolledBack().isEmpty()) {
             serving = false;
-            onFatal.accept(new DiskRolledBackException(node, behind));
+            onFatal.accept(new DiskRolledBackException(node, result.rolledBack()));
+          } else if (!result.missedRestore().isEmpty()) {
+            serving = false;
+            LOG.log(
+                Level.ERROR,
+                "{0} rejects {1} as rolled back, because the masters were restored without it",
+                node,
+                String.join(", ", result.missedRestore()));
+            publish(
+                known, result.property(), () -> loop.schedule(timings.heartbeat(), this::check));
+          } else {
+            publish(known, result.property(), this::serveAndCheckAgain);
           }
         },
         failure -> {
@@ -178,19 +193,32 @@ final class DiskRollbackGuard implements RpcHandler {
         });
   }
 
-  private List<String> findRolledBack(Map<Long, Long> counts) throws IOException {
-    var behind = new ArrayList<String>();
+  /// The mark of a disk that missed a restore is replaced by a counter that it has not reached. The
+  /// next check then rejects it, and an operator resolves it like any rollback.
+  private Comparison compareDisks(String known) throws IOException {
+    var counts = parse(known);
+    var marks =
+        Stream.of(known.split(" "))
+            .filter(word -> word.startsWith(DatanodePropertyKeys.MISSED_RESTORE_PREFIX))
+            .collect(Collectors.toCollection(TreeSet::new));
+    var rolledBack = new ArrayList<String>();
+    var missedRestore = new ArrayList<String>();
     for (var disk : disks.entrySet()) {
-      if (!disk.getValue().compare(counts)) {
-        behind.add(disk.getKey());
+      var store = disk.getValue();
+      boolean wasMarked = marks.remove(DatanodePropertyKeys.missedRestore(disk.getKey()));
+      if (wasMarked && !store.isNew() && !store.headers().isEmpty()) {
+        store.markRolledBack(counts);
+        missedRestore.add(disk.getKey());
+      } else if (!store.compare(counts)) {
+        rolledBack.add(disk.getKey());
       }
     }
-    return behind;
+    return new Comparison(rolledBack, missedRestore, format(counts, marks));
   }
 
   /// Publishes the counters before the first write, so that any copy from before this start is
   /// detected. After a failure the disks are still current, and the next check retries.
-  private void publish(@Nullable String known, String counts) {
+  private void publish(@Nullable String known, String counts, Runnable then) {
     var change =
         new ClusterFileChange.SetProperty(DatanodePropertyKeys.counters(node), known, counts);
     CompletableFuture<?> published =
@@ -199,7 +227,7 @@ final class DiskRollbackGuard implements RpcHandler {
             : call(
                 new ClusterFileRequest.ApplyChange(
                     loop.random().nextLong(1, Long.MAX_VALUE), change));
-    loop.onComplete(published, _ -> serveAndCheckAgain(), _ -> serveAndCheckAgain());
+    loop.onComplete(published, _ -> then.run(), _ -> then.run());
   }
 
   private void serveAndCheckAgain() {
@@ -228,10 +256,11 @@ final class DiskRollbackGuard implements RpcHandler {
     return counts;
   }
 
-  private static String format(Map<Long, Long> counts) {
-    return counts.entrySet().stream()
-        .skip(Math.max(0, counts.size() - MAX_COUNTERS))
-        .map(count -> "%016x=%016x".formatted(count.getKey(), count.getValue()))
-        .collect(Collectors.joining(" "));
+  private static String format(Map<Long, Long> counts, Set<String> marks) {
+    var words =
+        counts.entrySet().stream()
+            .skip(Math.max(0, counts.size() - MAX_COUNTERS))
+            .map(count -> "%016x=%016x".formatted(count.getKey(), count.getValue()));
+    return Stream.concat(words, marks.stream()).collect(Collectors.joining(" "));
   }
 }

@@ -63,6 +63,17 @@ final class RollbackDetectingStore implements ExtentStore {
     }
   }
 
+  /// Changes the masters' counters so that a later [#compare] with them rejects this disk.
+  void markRolledBack(Map<Long, Long> counts) {
+    lock.lock();
+    try {
+      counts.remove(counter.id());
+      counts.put(counter.id(), counter.unreachedValue());
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /// See [JournaledExtentStore#ioCounters].
   Optional<IoCounters> ioCounters() {
     return store.ioCounters();

@@ -249,7 +249,11 @@ public final class RestoreLeaderRole implements LeaderRole {
         term.loop()
             .runBlocking(() -> {
               var reportSet = new ReplicaReportSet();
-              all.forEach(it -> reportSet.add(it.status(), it.highest(), it.replicas()));
+              for (var listing : all) {
+                var status = listing.status();
+                reportSet.add(status, listing.highest(), listing.replicas());
+                reportSet.setAbsentDisks(status.node(), from.absentDisks(status));
+              }
               return from.reconcile(term.state().namespace(), reportSet, randomOffset, now);
             }));
   }
