@@ -235,6 +235,27 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void statusFailsWhileAComponentOfAGatewayDoes() throws Exception {
+    var gateway = cluster.nodes().layout().node("gateway-1");
+    var logs = Files.createFile(gateway.dataDirectory().resolve("logs"));
+    cluster.nodes().stop(gateway.id());
+    cluster
+        .nodes()
+        .start(RecordCopy.of(gateway).set(NodeConfiguration::logDirectory).to(logs).build());
+    await()
+        .untilAsserted(() -> {
+          var status = cluster.run("cluster status");
+          assertThat(status.output())
+              .containsPattern("health: +ok")
+              .contains("gateway-1 is retrying its request log");
+          assertThat(status.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
+        });
+
+    Files.delete(logs);
+    await().until(() -> cluster.run("cluster status").exitCode() == 0);
+  }
+
+  @Test
   void volumeIsSalvagedWithoutLostExtentAfterConfirmation() throws Exception {
     cluster.lumeo("volume create frail 256M -O replicas=1,prefer-local=datanode-4");
     cluster.write("frail", 0, 1);
@@ -242,8 +263,11 @@ class ClusterCommandsTest {
     cluster.nodes().stop("datanode-4");
     await()
         .untilAsserted(() ->
-            assertThat(cluster.lumeo("cluster status"))
+            assertThat(cluster.run("cluster status").output())
                 .contains("1 extent cannot be read in frail"));
+    for (var command : List.of("cluster status", "cluster status -o json", "client status")) {
+      assertThat(cluster.run(command).exitCode()).as(command).isEqualTo(ExitCode.DAMAGED.code());
+    }
 
     assertThat(cluster.refused(ExitCode.USAGE, "cluster salvage frail --discard"))
         .contains("permanently lost", "datanode-4", "--yes");
@@ -277,7 +301,7 @@ class ClusterCommandsTest {
     cluster.write("db", 0, 1);
 
     cluster.lumeo("cluster repair --limit 10M");
-    assertThat(cluster.lumeo("cluster status")).contains("limited to 10 MiB a second");
+    assertThat(cluster.run("cluster status").output()).contains("limited to 10 MiB a second");
     assertThat(cluster.lumeo("cluster repair --limit 0")).contains("unlimited");
     assertThat(cluster.lumeo("cluster repair")).contains("every extent has all its replicas");
     assertThat(cluster.lumeo("cluster rebalance")).contains("are balanced");

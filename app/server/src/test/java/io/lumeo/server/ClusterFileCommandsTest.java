@@ -84,7 +84,7 @@ class ClusterFileCommandsTest {
     cluster.lumeo("client download " + id + " DIR/back");
 
     assertThat(directory.resolve("back")).hasContent("one");
-    assertThat(cluster.lumeo("client status")).containsPattern("files: +[1-9]");
+    assertThat(cluster.run("client status").output()).containsPattern("files: +[1-9]");
     assertThat(cluster.lumeo("audit list")).contains("file.delete", "file.restore");
   }
 

@@ -39,7 +39,7 @@ class ExpiredCertificatesTest {
       await()
           .ignoreExceptions()
           .until(() -> cluster.administration().pendingRenewals().size() == 4);
-      assertThat(cluster.lumeo("cluster status"))
+      assertThat(cluster.run("cluster status").output())
           .contains("lumeo cluster approve", "lumeo cluster accept-clock");
       assertThat(cluster.run("doctor").output()).contains("lumeo cluster approve");
       cluster.refused(ExitCode.NOT_FOUND, "cluster approve 1234 --yes");

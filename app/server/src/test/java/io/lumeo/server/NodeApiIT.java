@@ -317,7 +317,7 @@ class NodeApiIT {
       }
     }
 
-    assertThat(cluster.lumeo("cluster status")).containsPattern("datanode-1 .*async WAL");
+    assertThat(cluster.run("cluster status").output()).containsPattern("datanode-1 .*async WAL");
     assertThat(cluster.run("doctor").output())
         .contains("datanode-1 has 'wal_sync_mode' set to 'async'");
     assertThat(plain(DATANODE, "GET", "/metrics") + plain("datanode-2", "GET", "/metrics"))

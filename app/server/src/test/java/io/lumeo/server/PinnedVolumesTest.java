@@ -103,7 +103,7 @@ class PinnedVolumesTest {
         .containsPattern("datanode-1 +fast +performance +512 MiB +256 KiB +online")
         .containsPattern("datanode-1 +512 MiB +0 B +256 KiB +256 MiB +no")
         .containsPattern("hot +256 KiB +256 KiB +100% +yes");
-    assertThat(cluster.lumeo("cluster status"))
+    assertThat(cluster.run("cluster status").output())
         .contains("512 MiB valid, 0 B thin, 256 KiB pinned of 256 MiB reserved");
     assertThat(cluster.lumeo("volume show hot")).containsPattern("performance tier percent: +100");
     assertThat(get(cluster, "datanode-1", "/metrics"))

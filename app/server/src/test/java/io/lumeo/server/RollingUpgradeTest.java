@@ -60,7 +60,8 @@ class RollingUpgradeTest {
             assertThat(cluster.administration().status().nodes())
                 .extracting(NodeView::version)
                 .containsOnly(SoftwareVersion.CURRENT.toString()));
-    assertThat(cluster.lumeo("cluster status")).contains("version:  " + SoftwareVersion.CURRENT);
+    assertThat(cluster.run("cluster status").output())
+        .contains("version:  " + SoftwareVersion.CURRENT);
     assertThat(cluster.lumeo("cluster upgrade"))
         .contains("every node runs " + SoftwareVersion.CURRENT);
 

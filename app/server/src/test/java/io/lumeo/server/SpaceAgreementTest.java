@@ -197,7 +197,9 @@ class SpaceAgreementTest {
     assertThat(bytes(east, "usedBytes")).isBetween(1L, 64 * MIB);
     assertThat(bytes(east, "reservedBytes")).isGreaterThan(256 * MIB);
     assertThat(api.ask("GET", "/systems/east/cluster", "")).containsEntry("poolSpace", east);
-    assertThat(lumeo("cluster status --system east"))
+    assertThat(
+            LumeoInProcess.run("cluster status --system east --config DIR/lumeo.yaml", directory)
+                .output())
         .contains("%s free of".formatted(HumanFormat.bytes(bytes(east, "freeBytes"))));
 
     var thin = space(api.ask("GET", "/systems/lvm/pools/thin", ""));

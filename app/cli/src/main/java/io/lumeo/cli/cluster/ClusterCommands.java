@@ -3,6 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
@@ -13,6 +14,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.cluster.SelectedCluster;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -69,12 +71,18 @@ public final class ClusterCommands {
 
   @Command(
       name = "status",
-      description = "Show cluster health, capacity, nodes and repair progress.")
-  void status(@Mixin ClusterOptions options) throws IOException {
+      description = {
+        "Show cluster health, capacity, nodes and repair progress.",
+        "The exit code is 14 if the cluster is not healthy or a gateway's component fails."
+      })
+  int status(@Mixin ClusterOptions options) throws IOException {
     var status = cluster(options).status();
     var printer = printer(options);
     printer.document(status, () -> ClusterStatusFormatter.status(status, printer));
-    ClusterService.gatewayFaults(status).forEach(session.console()::warn);
+    var faults = ClusterService.gatewayFaults(status);
+    faults.forEach(session.console()::warn);
+    boolean fails = status.health() != HealthStatus.State.OK || !faults.isEmpty();
+    return (fails ? ExitCode.DAMAGED : ExitCode.OK).code();
   }
 
   @Command(name = "nodes", description = "List the masters, datanodes and gateways.")

@@ -6,6 +6,7 @@ import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.service.cluster.ClusterFileService;
 import io.lumeo.service.cluster.FileInfoFormatter;
+import io.lumeo.storage.health.HealthStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,12 +42,18 @@ public final class ClusterFileCommands {
             () -> new ClusterFileCommands(session)));
   }
 
-  @Command(name = "status", description = "Show cluster health and file statistics.")
-  void status(@Mixin ClusterOptions options) throws IOException {
+  @Command(
+      name = "status",
+      description = {
+        "Show cluster health and file statistics.",
+        "The exit code is 14 if the cluster is not healthy."
+      })
+  int status(@Mixin ClusterOptions options) throws IOException {
     var status = files(options, false).status();
     var printer = session.printer(options);
     printer.document(
         status, () -> FileCommandOutputFormatter.status(status, printer, options::command));
+    return (status.health() == HealthStatus.State.OK ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
   @Command(
