@@ -88,7 +88,7 @@ for (const system of ['local', 'archive']) {
     await page.getByRole('heading', { level: 1, name: 'work' }).waitFor();
 
     if (isServed) {
-      await page.getByText(/^nbd\+unix:.*work/).waitFor();
+      await page.getByText(/^nbd\+unix:\/\/\/[-\da-f]{36}\?/).waitFor();
       await page.getByRole('img', { name: 'Current I/O' }).waitFor();
       await nbd('work', 'write -P 1 0 1M');
     }
