@@ -208,11 +208,35 @@ class GatewayNbdExportsTest {
   }
 
   @Test
+  void readOnlyMountsExcludeAWriterWithoutAnEntryAtAnyGateway() throws Exception {
+    var patiently = Awaitility.await().atMost(TestTimeouts.HANG).ignoreExceptions();
+    beside(() -> {
+      try (var program = NbdClient.connect(addresses.getFirst(), "data")) {
+        write(program, 0, BLOCK, 1);
+        program.flush();
+        for (var gateway : addresses) {
+          assertThatThrownBy(() -> attach(gateway, "1", false))
+              .hasMessageMatching(".*(being written|gateway-1).*");
+        }
+      }
+      patiently.untilAsserted(() -> attach(addresses.getFirst(), "1", false));
+      try (var first = NbdClient.connect(addresses.getFirst(), "reconnect/data#1")) {
+        attach(addresses.getLast(), "2", false);
+        try (var second = NbdClient.connect(addresses.getLast(), "reconnect/data#2");
+            var program = NbdClient.connect(addresses.getLast(), "data")) {
+          assertThatThrownBy(() -> write(program, 0, BLOCK, 2)).hasMessageContaining("read-only");
+          assertThat(read(first, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
+          assertThat(read(second, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
+        }
+      }
+    });
+  }
+
+  @Test
   void readerYieldsTheLeaseOnceNoWriterIsConnected() throws Exception {
     var patiently = Awaitility.await().atMost(TestTimeouts.HANG).ignoreExceptions();
     beside(() -> {
-      attach(addresses.getFirst(), "1", false);
-      try (var reader = NbdClient.connect(addresses.getFirst(), "reconnect/data#1")) {
+      try (var reader = NbdClient.connect(addresses.getFirst(), "shared/reconnect/data")) {
         try (var guest = NbdClient.connect(addresses.getFirst(), "reconnect/data")) {
           write(guest, 0, BLOCK, 1);
           guest.flush();

@@ -46,6 +46,7 @@ class HolderModelTest {
     REMOTE_GUEST,
     LOCAL_MOUNT,
     REMOTE_MOUNT,
+    READ_ONLY_MOUNT,
     PROGRAM
   }
 
@@ -146,7 +147,7 @@ class HolderModelTest {
     boolean isFree = clients.stream().allMatch(it -> it.isForced);
     if (succeeds("start " + client, client::start)) {
       clients.add(client);
-      client.isEntitled = isFree || client.isMount();
+      client.isEntitled = !client.isReadOnly() && (isFree || client.isMount());
       if (type == ClientType.PROGRAM && !write(client)) {
         stop(client);
       }
@@ -176,6 +177,9 @@ class HolderModelTest {
       assertThat(clients)
           .as("rule 1: one writer")
           .noneMatch(it -> !it.equals(client) && it.isEntitled);
+      assertThat(holders())
+          .as("rule 1: nothing changes under a read-only mount")
+          .noneMatch(Client::isReadOnly);
       client.isEntitled = true;
       content = value;
     } else {
@@ -363,7 +367,7 @@ class HolderModelTest {
               .registry
               .attach(
                   export,
-                  new RequestedHolder(host, true, host, host, peer.lifetime()),
+                  new RequestedHolder(host, !isReadOnly(), host, host, peer.lifetime()),
                   peer,
                   false);
         }
@@ -411,7 +415,11 @@ class HolderModelTest {
     }
 
     boolean isMount() {
-      return type == ClientType.LOCAL_MOUNT || type == ClientType.REMOTE_MOUNT;
+      return type == ClientType.LOCAL_MOUNT || type == ClientType.REMOTE_MOUNT || isReadOnly();
+    }
+
+    boolean isReadOnly() {
+      return type == ClientType.READ_ONLY_MOUNT;
     }
 
     boolean isRemote() {

@@ -82,25 +82,32 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
 
   /// Checks that a client without an entry may write.
   ///
-  /// @throws StorageException.Busy if the volume has a writer or a standby
-  public void requireNoWriter(String volume) throws StorageException {
-    requireNone(volume, select(VolumeHolder::mayWrite));
+  /// @throws StorageException.Busy if the volume has a writer, a standby or a read-only attachment
+  public void requireWritable(String volume) throws StorageException {
+    requireNone(volume, select(VolumeHolders::excludesWriters));
   }
 
   /// Adds an attachment or a node, unless it is there.
   ///
-  /// @throws StorageException.Busy if it writes and another holder may too, or if there are too
-  ///   many readers
+  /// @throws StorageException.Busy if it or another holder may write, or if there are too many
+  ///   readers
   public VolumeHolders attach(String volume, VolumeHolder wanted) throws StorageException {
     if (entries.contains(wanted)) {
       return this;
+    }
+    var writers = select(it -> it.mayWrite() && !isNodeOf(it, wanted));
+    if (!wanted.mayWrite() && !writers.isEmpty()) {
+      throw new StorageException.Busy(
+          Message.of(
+              "%s, so a read-only mount would be inconsistent; mount a snapshot or a clone instead",
+              describe(volume, writers)));
     }
     requireNone(
         volume,
         select(it ->
             it.id().equals(wanted.id())
                 || (wanted.mayWrite()
-                    && it.mayWrite()
+                    && excludesWriters(it)
                     && !isNodeOf(it, wanted)
                     && !isNodeOf(wanted, it))));
     return add(volume, wanted);
@@ -124,7 +131,7 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   }
 
   /// Ensures that [#resumedBy] finds an entry. The first guest becomes the writer, and later ones
-  /// stand by. Only a guest can be succeeded, so beside any other writer it only reads.
+  /// stand by. Only a guest can be succeeded, so beside an attachment it only reads.
   ///
   /// @param guest a reader if a client without an entry is writing
   /// @throws StorageException.Busy if there are too many guests
@@ -132,7 +139,7 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
       throws StorageException {
     var resumed = resumedBy(guest, connected).orElse(null);
     if (resumed == null) {
-      var rivals = select(VolumeHolder::mayWrite);
+      var rivals = select(VolumeHolders::excludesWriters);
       boolean mayWrite = guest.mayWrite() && rivals.stream().allMatch(it -> it instanceof Guest);
       return add(
           volume,
@@ -180,17 +187,17 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   public VolumeHolders claim(String volume, String id, String gateway) throws StorageException {
     var holder =
         find(id).filter(it -> it.access() != Access.BLOCKED).orElseThrow(() -> detached(volume));
-    var writers = select(it -> it.access() == Access.WRITER);
     if (holder.access() == Access.READER) {
+      var rivals = select(it -> excludesWriters(it) && it.access() != Access.STANDBY);
       throw new StorageException.Denied(
           Message.of(
               "this client may only read, because %s; connect it again when the volume is free",
-              writers.isEmpty()
+              rivals.isEmpty()
                   ? Message.of("'%s' had another writer", volume)
-                  : describe(volume, writers)));
+                  : describe(volume, rivals)));
     }
     if (holder.access() == Access.STANDBY) {
-      requireNone(volume, writers);
+      requireNone(volume, select(it -> it.access() == Access.WRITER));
     }
     return replace(
         holder::equals,
@@ -241,6 +248,11 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
         Message.of(
             "'%s' was detached from this client by force, or taken over; stop the client, and see the volume's holders",
             volume));
+  }
+
+  /// A read-only attachment caches what it has read, and would mix that with newer data.
+  private static boolean excludesWriters(VolumeHolder holder) {
+    return holder.mayWrite() || holder instanceof VolumeHolder.HostAttachment;
   }
 
   private static boolean isNodeOf(VolumeHolder node, VolumeHolder attachment) {

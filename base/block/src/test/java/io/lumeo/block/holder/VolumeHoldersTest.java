@@ -83,19 +83,14 @@ class VolumeHoldersTest {
   }
 
   @Test
-  void readersCannotFillTheRecordOrKeepAWriterOut() throws IOException {
+  void readersOfOneClientCannotFillTheRecord() throws IOException {
     var readers =
         new VolumeHolders(
             0, IntStream.range(0, 64).mapToObj(i -> attachment(i + ":m:ro:web@one")).toList());
 
     assertThatThrownBy(() -> readers.attach("v", attachment("x:m:ro:web@one")))
         .hasMessageContaining("64 of them");
-    assertThat(
-            readers
-                .attach("v", attachment("x:m:ro:log@one"))
-                .attach("v", attachment("y:m:rw:web@one"))
-                .entries())
-        .hasSize(66);
+    assertThat(readers.attach("v", attachment("x:m:ro:log@one")).entries()).hasSize(65);
   }
 
   @Test

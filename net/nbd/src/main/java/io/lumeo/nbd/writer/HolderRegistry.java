@@ -88,7 +88,7 @@ public final class HolderRegistry implements AutoCloseable {
 
   /// Records an attachment.
   ///
-  /// @throws StorageException.Busy if the volume has another writer
+  /// @throws StorageException.Busy if the volume has a writer, or this would be one beside a reader
   public void attach(NbdExport export, RequestedHolder requested, NbdPeer peer, boolean takesOver)
       throws IOException {
     var uuid = export.uuid().orElseThrow();

@@ -83,7 +83,7 @@ final class VolumeArbiter {
         awaitTurn(
             grace,
             () -> {
-              withoutGone(known).release(it -> it instanceof Guest).requireNoWriter(volume);
+              withoutGone(known).release(it -> it instanceof Guest).requireWritable(volume);
               requireNoConnection(it -> it.holder().isEmpty());
             });
       }
@@ -204,7 +204,7 @@ final class VolumeArbiter {
       return;
     }
     if (id.isEmpty()) {
-      withoutGone(known).requireNoWriter(volume);
+      withoutGone(known).requireWritable(volume);
       // A multi-conn client looks like several programs.
       requireNoConnection(
           it -> !it.holder().isEmpty() || !it.peer.name().equals(connection.peer.name()));
@@ -227,7 +227,10 @@ final class VolumeArbiter {
           true,
           current ->
               current
-                  .detach(it -> it.mayWrite() && !it.equals(wanted) && it.isRemote())
+                  .detach(it ->
+                      !it.equals(wanted)
+                          && it.isRemote()
+                          && (it.mayWrite() || it instanceof HostAttachment))
                   .attach(export.name(), wanted));
       connections.stream()
           .filter(it -> it.isWriting() && it.holder().isEmpty())
@@ -239,12 +242,12 @@ final class VolumeArbiter {
         current -> {
           var next =
               current.release(it -> isPredecessor(it, wanted, peer)).attach(export.name(), wanted);
-          requireNoConnection(it -> wanted.mayWrite() && it.holder().isEmpty());
+          requireNoConnection(it -> it.holder().isEmpty());
           return next;
         };
     reload();
     awaitTurn(grace, () -> change.apply(withoutGone(known)));
-    if (wanted.mayWrite()) {
+    if (!export.device().isReadOnly()) {
       // Fails if a client without an entry, or a clone of the machine, writes at another gateway.
       export.acquireLease();
     }

@@ -173,16 +173,14 @@ class RemoteMountIT {
                 until [ $(df -m --output=size one | tail -1) -gt 700 ]; do sleep 1; done
                 sync -f one
                 server volume grant v --client reader --credentials reader --read-only
-                on c mount.lumeo $uri two -o credentials=$PWD/reader
-                grep -x kept two/f; findmnt -O ro two
+                refused 'mount a snapshot' on c mount.lumeo $uri two -o credentials=$PWD/reader
                 server volume show v
                 """))
-        .contains("web@", "reader@");
+        .contains("web@");
     sh(
         """
         refused 'attached by' server pool set --read-only
         refused 'attached by .*--force' server volume detach v
-        refused 'select one with --client' server volume detach v --force --yes
 
         # No new connection is possible, but that of the proxy works.
         echo unflushed >one/g; mv web away
@@ -191,6 +189,12 @@ class RemoteMountIT {
 
         server volume mount v one
         grep -x unflushed one/g
+        server volume umount ./one
+
+        on c mount.lumeo $uri two -o credentials=$PWD/reader
+        grep -x kept two/f; findmnt -O ro two
+        refused 'attached by reader@' server volume mount v one
+        server volume mount v one --read-only
         server volume umount ./one
         server volume revoke v --client reader
         refused error dd if="$(findmnt -no SOURCE two)" of=/dev/null bs=4k count=1 iflag=direct
