@@ -162,6 +162,18 @@ class ThirdPartyDriverTest {
   }
 
   @Test
+  void encryptedVolumeNeedsItsKeyAtOnceIfItsClientsBypassLumeo() throws Exception {
+    serve("");
+
+    api.refused(
+        400,
+        "could write plaintext",
+        "POST",
+        RACK + "/volumes",
+        "{\"name\": \"secret\", \"pool\": \"upper\", \"sizeBytes\": 8388608, \"encrypted\": true}");
+  }
+
+  @Test
   void aVolumeMovesToAnotherShelf() {
     lumeo("migration start rack:books rack:lower");
     var old = books();

@@ -35,6 +35,23 @@ public record VolumeKeys(LuksHeader header, Set<ByteBuffer> salts) {
     }
   }
 
+  /// Checks an encrypted volume before a client gets its raw device or address. An NBD server keeps
+  /// plaintext out by itself, but the clients of other systems bypass Lumeo.
+  ///
+  /// @throws StorageException.Refused if it has no LUKS header with a key
+  public static void requireKeyUnlessServed(StorageSystem system, Volume volume)
+      throws StorageException {
+    var address = volume.attributes().address();
+    if (VolumeTags.isEncrypted(volume.tags())
+        && address != null
+        && !address.startsWith("nbd")
+        && of(system, volume).isEmpty()) {
+      throw new StorageException.Refused(
+          "'%s' was created as encrypted, but has no key, so it would take plaintext; set one, or if it has been written, copy its data to a new volume"
+              .formatted(volume.name()));
+    }
+  }
+
   /// Parses the start of a LUKS header. Empty if the bytes are not a header with a key.
   public static Optional<VolumeKeys> parse(ByteBuffer start) {
     return LuksHeader.parse(start)

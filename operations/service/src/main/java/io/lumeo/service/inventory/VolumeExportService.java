@@ -1,5 +1,6 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.host.VolumeKeys;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.naming.StorageAddress;
@@ -17,11 +18,10 @@ public record VolumeExportService(LocalServiceContext context) {
     return context.read(
         target,
         InventoryScope.of(address.path()),
-        (_, names) ->
-            VolumeExport.of(
-                target,
-                names,
-                IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path())),
-                context.selector()));
+        (system, names) -> {
+          var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
+          VolumeKeys.requireKeyUnlessServed(system, volume);
+          return VolumeExport.of(target, names, volume, context.selector());
+        });
   }
 }

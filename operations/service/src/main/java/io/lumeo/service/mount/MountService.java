@@ -15,6 +15,7 @@ import io.lumeo.host.GatewayDirectory;
 import io.lumeo.host.LocalAttachmentController;
 import io.lumeo.host.PersistentMounts;
 import io.lumeo.host.RemoteVolume;
+import io.lumeo.host.VolumeKeys;
 import io.lumeo.host.VolumeMounter;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.problem.RemedyAction;
@@ -232,6 +233,10 @@ public record MountService(
     var target = resolve(address, Attachment.Purpose.DEVICE, readOnly);
     if (decrypt) {
       target = target.withKey(keyFile);
+    } else if (target.isEncrypted()) {
+      VolumeKeys.requireKeyUnlessServed(
+          context.open(target.address().system()).host().system(),
+          Objects.requireNonNull(target.volume()));
     }
     boolean isAttached =
         requireCompatible(target.attachment(), status -> status.fileSystem() == null);
@@ -409,7 +414,8 @@ public record MountService(
     if (!isAttached
         && target.volume() != null
         && target.volume().open()
-        && !target.attachment().source().readOnly()) {
+        && !target.volume().readOnly()
+        && !(target.volume().isSnapshot() && target.attachment().source().readOnly())) {
       new AttachmentService(context, null)
           .requireNoClient(target.address().system(), target.volume());
     }

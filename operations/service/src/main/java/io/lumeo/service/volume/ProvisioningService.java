@@ -101,7 +101,11 @@ public record ProvisioningService(ServiceContext context) {
               wanted.keyFile(),
               null,
               wanted.properties());
-      var _ = wanted.encrypted() ? volumes.createEncrypted(spec) : volumes.create(spec);
+      // On any system, a plug-in sets the key before it gives the volume to its user.
+      var _ =
+          wanted.encrypted()
+              ? new EncryptedVolumeCreator(context, target, spec).create()
+              : volumes.create(spec);
     } else {
       tags.addAll(blankTagOf(source));
       volumes.createClone(

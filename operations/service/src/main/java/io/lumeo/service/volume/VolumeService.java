@@ -12,6 +12,7 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.storage.InventoryScope;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
@@ -52,6 +53,11 @@ public record VolumeService(ServiceContext context) {
         context.read(
             wanted.pool(), (_, names) -> PoolService.find(names, wanted.pool().path(), _ -> true));
     if (!pool.supports(StorageCapability.HOST_ENCRYPTION)) {
+      if (wanted.keyFile() == null && isWrittenDirectly(pool)) {
+        throw new StorageException.InvalidArgument(
+            "the clients of %s could write plaintext to a volume that has no key yet; create '%s' on the command line, with --key-file"
+                .formatted(pool.name(), wanted.name()));
+      }
       return new EncryptedVolumeCreator(context, pool, wanted).create();
     }
     if (wanted.keyFile() == null) {
@@ -60,6 +66,12 @@ public record VolumeService(ServiceContext context) {
               .formatted(pool.name()));
     }
     return createInDriver(wanted);
+  }
+
+  /// Whether clients write without passing through Lumeo, which then cannot limit them either. A
+  /// pool without capabilities takes no writes at all.
+  private static boolean isWrittenDirectly(Pool pool) {
+    return !pool.capabilities().isEmpty() && !pool.supports(StorageCapability.IO_LIMITS);
   }
 
   private ChangeSetResult createInDriver(VolumeSpec wanted) throws IOException {

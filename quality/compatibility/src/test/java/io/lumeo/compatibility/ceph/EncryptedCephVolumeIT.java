@@ -1,7 +1,10 @@
 package io.lumeo.compatibility.ceph;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.lumeo.compatibility.EncryptedVolumeScenario;
 import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
@@ -36,6 +39,20 @@ class EncryptedCephVolumeIT {
               .within(Duration.ofMinutes(5))
               .with("LUMEO_CONFIG", configuration.toString());
       new EncryptedVolumeScenario(lumeo::run, "ceph:rbd/", scratch).run();
+
+      lumeo.run("volume", "export", "ceph:rbd/secret").expectSuccess();
+      // An image that was created without a key, and whose client has overwritten the placeholder.
+      ExternalTool.named("qemu-io")
+          .run(
+              "-f",
+              "raw",
+              "-c",
+              "write 0 4k",
+              "rbd:rbd/secret:conf=" + rig.daemons().configuration())
+          .expectSuccess();
+      assertThat(lumeo.run("volume", "export", "ceph:rbd/secret").expectExit(4).stderr())
+          .contains("has no key");
+      lumeo.run("volume", "attach", "ceph:rbd/secret", "--no-decrypt").expectExit(4);
     }
   }
 }
