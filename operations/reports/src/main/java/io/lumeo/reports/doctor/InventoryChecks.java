@@ -18,6 +18,7 @@ import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.Timeline;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.time.Duration;
@@ -95,6 +96,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
     if (damaged.isEmpty()) {
       return;
     }
+    var names = new VolumeNameResolver(advisor.inventory());
     var name = advisor.inventory().nameOf(pool);
     var remedy =
         pool.supports(StorageCapability.REPAIR_DATA)
@@ -112,7 +114,9 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
             .limit(MAX_NAMES)
             .map(volume ->
                 "%s is damaged at %s"
-                    .formatted(name(volume), DamageMark.describe(VolumeDamage.rangesOf(volume))))
+                    .formatted(
+                        names.pathWithPool(volume),
+                        DamageMark.describe(VolumeDamage.rangesOf(volume))))
             .collect(
                 Collectors.joining(
                     "; ",

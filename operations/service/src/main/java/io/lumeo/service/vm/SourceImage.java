@@ -114,25 +114,27 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes) {
       var format = container.get().format();
       var remedy =
           format == null
-              ? "unpack it or convert it with 'qemu-img convert' first"
+              ? "first unpack it or convert it with 'qemu-img convert'"
               : "import it with --format " + format.extension();
       if (format == null || named.orElse(format) != format) {
         throw invalid(
             name,
-            "is %s; %s, or with --verbatim if these bytes are the disk"
+            "is %s; %s, or use --verbatim if its bytes are the raw disk"
                 .formatted(container.get().description(), remedy));
       }
       return format;
     }
     if (named.isPresent() && named.get() != ImportFormat.RAW) {
-      throw invalid(name, "is not a %s image; check its format".formatted(named.get().extension()));
+      throw invalid(
+          name,
+          "has no %s header; check that it is complete, or specify its format with --format"
+              .formatted(named.get().extension()));
     }
     boolean isPartitioned =
         readSector(file, 0).getShort(BlockDevice.SECTOR_BYTES - Short.BYTES) == MBR_SIGNATURE;
     if (named.isEmpty() && !(isPartitioned && name.toString().endsWith(".img"))) {
       throw invalid(
-          name,
-          "has no known image header; if it is a raw disk, specify its format with --format raw");
+          name, "has no known image header; if it is a raw disk, import it with --format raw");
     }
     return ImportFormat.RAW;
   }

@@ -60,7 +60,9 @@ class ScrubIT {
     assertThat(refused.exit()).isNotZero();
     assertThat(refused.stderr()).contains("does not match its checksum");
     assertThat(rig.lumeo("pool scrub --repair --dry-run").exit()).isEqualTo(14);
-    assertThat(rig.lumeo("doctor").stdout()).contains("v is damaged at bytes 0-4095", "--repair");
+    assertThat(rig.lumeo("doctor").stdout().replaceAll("\\s+", " "))
+        .contains("v is damaged at bytes 0-4095", "--repair")
+        .containsPattern("/v@\\S+ is damaged at bytes 0-4095");
     assertThat(rig.lumeo("pool list").stdout()).contains("warning");
     assertThat(rig.ok("pool scrub --repair"))
         .contains("v: repaired bytes 0-4095", "verified 1.06 MiB;");

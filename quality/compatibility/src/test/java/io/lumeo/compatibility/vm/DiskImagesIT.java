@@ -69,8 +69,8 @@ class DiskImagesIT {
         "create", "-f", "qcow2", "-o", "data_file=" + directory.resolve("data"), external, "1M");
     assertFails("has a backing file or an external", "volume", "import", "disk", backed);
     assertFails("has a backing file or an external", "volume", "import", "disk", external);
-    assertFails("is not a qcow2 image", "volume", "import", "disk", secret, "--format", "qcow2");
-    assertFails("specify its format", "volume", "import", "disk", secret);
+    assertFails("has no qcow2 header", "volume", "import", "disk", secret, "--format", "qcow2");
+    assertFails("--format raw", "volume", "import", "disk", secret);
 
     // A guest has written that header to its raw disk.
     var disguised = Files.copy(backed, directory.resolve("disguised.raw"));
