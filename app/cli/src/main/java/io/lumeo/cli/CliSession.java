@@ -9,6 +9,7 @@ import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -102,8 +103,11 @@ public record CliSession(ProcessEnvironment environment, CliConsole console, Sto
   }
 
   /// Explains how to create a pool, if the user has selected no system.
-  public void warnIfNoPool(StorageSystemOptions options) {
+  ///
+  /// @throws IOException if there is a pool here, and its disk is not mounted
+  public void warnIfNoPool(StorageSystemOptions options) throws IOException {
     if (options.output().isHumanReadable() && !options.selector().selectsSystem()) {
+      environment().requirePoolDiskMounted();
       console.warn(
           "no pool found; create one with '%s', or specify its directory with --dir"
               .formatted(RemedyAction.SERVE_POOL.of().command()));

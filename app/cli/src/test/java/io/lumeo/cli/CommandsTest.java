@@ -541,6 +541,24 @@ class CommandsTest {
   }
 
   @Test
+  void poolIsNotCreatedOverOtherContent(@TempDir Path scratch) throws IOException {
+    var content = new byte[16 << 20];
+    content[1024] = 1; // the version
+    content[1029] = 1; // the last page
+    System.arraycopy("SWAPSPACE2".getBytes(StandardCharsets.US_ASCII), 0, content, 4086, 10);
+    var used = Files.write(scratch.resolve("used"), content);
+    var metadata = scratch.resolve("meta");
+
+    var result =
+        new CommandLineFixture(scratch)
+            .run("pool", "create", "--meta", metadata.toString(), "--data", used.toString());
+
+    fails(11, "contains swap", result);
+    assertThat(used).hasBinaryContent(content);
+    assertThat(metadata).doesNotExist();
+  }
+
+  @Test
   void poolCreationDryRunDetectsConflicts(@TempDir Path scratch) throws Exception {
     var empty = new CommandLineFixture(scratch.resolve("new"));
     assertThat(empty.run("pool", "create", "--data-size", "64M", "-n").out())

@@ -18,10 +18,10 @@ import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.host.HostDaemon;
 import io.lumeo.server.cluster.AsyncLogWriter;
 import io.lumeo.service.StopSignal;
+import io.lumeo.service.client.PoolLocationRecord;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.PoolDirectoryLocator;
-import io.lumeo.service.environment.PoolLocationRecord;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
@@ -163,7 +163,7 @@ final class UpCommand implements Callable<Integer> {
       directory = PoolDirectoryLocator.defaultDirectory(environment.variables());
     }
     PoolDirectoryLocator.rejectCluster(directory);
-    var location = new PoolLocationRecord(poolFiles(), environment);
+    var location = new PoolLocationRecord(poolFiles(), environment.environment());
     var replacement = location.check(); // before the log creates the directory
     var agent =
         format.isReadOnly()
@@ -193,7 +193,8 @@ final class UpCommand implements Callable<Integer> {
     var location =
         settings
             .pool()
-            .map(it -> new PoolLocationRecord(PoolFiles.in(it.directory()), environment));
+            .map(it ->
+                new PoolLocationRecord(PoolFiles.in(it.directory()), environment.environment()));
     if (location.isPresent()) {
       location.get().check().ifPresent(warning -> output.write("warning: " + warning));
     }

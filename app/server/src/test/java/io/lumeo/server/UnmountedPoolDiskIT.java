@@ -5,17 +5,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.DurableFiles;
-import io.lumeo.service.environment.PoolLocationRecord;
+import io.lumeo.service.client.PoolLocationRecord;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RecordCopy;
+import io.lumeo.testing.rig.Launcher;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -63,6 +66,38 @@ class UnmountedPoolDiskIT {
     assertThat(record.check()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "pool create --dir lumeo-data",
+        "pool create --meta lumeo-data/pool.meta --data lumeo-data/pool.data",
+        "snapshot copy ../other:v ./lumeo-data",
+        "pool move lumeo-data --dir ../other",
+        "volume show v",
+        "volume show v --dir lumeo-data",
+        "policy list --dir lumeo-data"
+      })
+  void noOtherCommandCreatesOrSuggestsAPoolThere(String command) throws IOException {
+    serve(mountPoint.resolve("lumeo-data"));
+    unmount();
+    LumeoInProcess.run("pool create --dir DIR/other --data-size 64M", directory);
+    LumeoInProcess.run("volume create DIR/other:v 1M", directory);
+
+    var result =
+        ExternalTool.named("env")
+            .run(
+                Stream.of(
+                        List.of(
+                            "--chdir=" + mountPoint, "-u", "XDG_STATE_HOME", "HOME=" + directory),
+                        List.of(Launcher.path()),
+                        List.of(command.split(" ", -1)))
+                    .flatMap(List::stream)
+                    .toArray());
+
+    assertThat(result.expectExit(3).stderr()).contains("no longer mounted at " + mountPoint);
+    assertThat(mountPoint).isEmptyDirectory();
+  }
+
   @Test
   void anotherDiskOrALinkToNowhereIsNoDeletedPool() throws IOException {
     Files.createDirectory(mountPoint.resolve("pool"));
@@ -105,7 +140,7 @@ class UnmountedPoolDiskIT {
   }
 
   private PoolLocationRecord serve(Path pool) throws IOException {
-    var record = new PoolLocationRecord(PoolFiles.in(pool), environment);
+    var record = new PoolLocationRecord(PoolFiles.in(pool), environment.environment());
     assertThat(record.check()).isEmpty();
     createFiles(pool);
     record.store();

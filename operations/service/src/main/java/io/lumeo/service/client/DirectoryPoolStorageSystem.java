@@ -112,6 +112,7 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
     }
     var files = PoolFiles.in(directory);
     if (Files.notExists(files.metadata()) && !files.hasLostMetadata()) {
+      PoolLocationRecord.requireMounted(directory);
       throw new StorageException.NotFound(
           "no pool found in %s".formatted(directory),
           RemedyAction.SERVE_POOL

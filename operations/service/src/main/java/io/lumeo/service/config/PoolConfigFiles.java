@@ -9,6 +9,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.PoolLocationRecord;
 import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -147,7 +148,8 @@ public final class PoolConfigFiles {
     }
   }
 
-  private static StorageException noPool(Path directory) {
+  private static StorageException noPool(Path directory) throws IOException {
+    PoolLocationRecord.requireMounted(directory);
     return new StorageException.NotFound(
         "no pool found in %s".formatted(directory),
         RemedyAction.SERVE_POOL

@@ -3,6 +3,7 @@ package io.lumeo.service.environment;
 import io.lumeo.block.StorageException;
 import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.PoolLocationRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,6 +57,12 @@ public final class PoolDirectoryLocator {
     return StorageDirectories.containsPool(dir)
         ? Optional.of(dir)
         : Optional.of(dir.resolve(DEFAULT_DIRECTORY)).filter(StorageDirectories::containsPool);
+  }
+
+  /// Checks that a working directory without a [pool][#poolIn] does not merely lack its disk.
+  static void requireMounted(Path dir) throws IOException {
+    PoolLocationRecord.requireMounted(dir);
+    PoolLocationRecord.requireMounted(dir.resolve(DEFAULT_DIRECTORY));
   }
 
   /// Rejects [a cluster directory][StorageDirectories#containsCluster], including a working

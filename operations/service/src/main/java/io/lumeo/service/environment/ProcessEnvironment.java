@@ -64,6 +64,16 @@ public record ProcessEnvironment(
                 .flatMap(PoolDirectoryLocator::poolIn));
   }
 
+  /// Checks that [#poolDirectory] is not empty merely because its disk is not mounted.
+  ///
+  /// @throws io.lumeo.block.StorageException.NotFound if it is
+  public void requirePoolDiskMounted() throws IOException {
+    var directory = environment.apply(WORKING_DIRECTORY);
+    if (directory.isPresent() && poolDirectory().isEmpty()) {
+      PoolDirectoryLocator.requireMounted(Path.of(directory.get()));
+    }
+  }
+
   /// The reason why [#poolDirectory] is [untrusted][PoolDirectoryLocator#untrustedReason], if it
   /// is.
   public Optional<String> untrustedPoolReason() throws IOException {

@@ -171,6 +171,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     if (untrusted.isPresent()) {
       throw new StorageException.Denied(untrusted.get());
     }
+    environment.requirePoolDiskMounted();
     if (!environment.connections().hasLocalLvm() && defaultConfiguration().isEmpty()) {
       var provided = new HostResolver(environment).fallbackSystem();
       if (provided.isPresent()) {

@@ -17,6 +17,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.backup.ScrubService;
+import io.lumeo.service.client.PoolLocationRecord;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
@@ -180,6 +181,7 @@ public record PoolMoveService(LocalServiceContext context) {
               .formatted(target));
     }
     var inventory = handle.setup().system().inventory();
+    PoolLocationRecord.requireMounted(target);
     boolean hasLeftover = PoolDirectoryMove.checkTarget(source, target);
     for (var volume : inventory.volumes()) {
       var mountPoint = volume.fileSystem() == null ? null : volume.fileSystem().mountPoint();

@@ -4,6 +4,8 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.host.DeviceAttacher;
+import io.lumeo.service.client.PoolLocationRecord;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -52,12 +54,28 @@ public final class NewPoolValidator {
             - ThinVolumeManager.metadataBytes(spec.format(files), 0));
   }
 
-  /// Rejects an existing pool, files in use, and locations that are read-only or too small.
+  /// Rejects an existing pool, the place of one whose disk is not mounted, files that are in use or
+  /// have other content, and locations that are read-only or too small.
   void check() throws IOException {
+    PoolLocationRecord.requireMounted(files);
     files.requireNoCatalog();
     requireWritableDirectory(files.catalog());
     checkMetadata();
     checkData();
+    requireNoSignature(files.metadata());
+    requireNoSignature(files.data());
+  }
+
+  private void requireNoSignature(Path path) throws IOException {
+    if (sizeBytes(path) == 0) {
+      return;
+    }
+    var signature = DeviceAttacher.SYSTEM.fileSystems().probe(path);
+    if (signature.isPresent()) {
+      throw new StorageException.AlreadyExists(
+          "%s contains %s, which a new pool would destroy; if it is not needed, erase it with 'wipefs --all %s'"
+              .formatted(path, signature.get(), HumanFormat.shellQuote(path.toString())));
+    }
   }
 
   private void checkMetadata() throws IOException {

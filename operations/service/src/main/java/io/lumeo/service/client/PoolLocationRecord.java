@@ -1,4 +1,4 @@
-package io.lumeo.service.environment;
+package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Records, outside the pool's disk, on which file system this user has served a pool at a path.
@@ -37,7 +38,7 @@ public final class PoolLocationRecord {
 
   private final PoolFiles files;
   private final Path directory;
-  private final ProcessEnvironment environment;
+  private final Function<String, Optional<String>> variables;
 
   /// Where a directory is, or would be created.
   ///
@@ -60,10 +61,23 @@ public final class PoolLocationRecord {
   }
 
   /// Creates the record of a pool, which need not exist.
-  public PoolLocationRecord(PoolFiles files, ProcessEnvironment environment) {
+  public PoolLocationRecord(PoolFiles files, Function<String, Optional<String>> variables) {
     this.files = files;
     this.directory = files.metadata().toAbsolutePath().normalize().resolveSibling("");
-    this.environment = environment;
+    this.variables = variables;
+  }
+
+  /// Checks that a pool which is missing from a directory is not on an unmounted file system. Call
+  /// it before you create or suggest a new pool, or use another system instead.
+  ///
+  /// @throws StorageException.NotFound if it is
+  public static void requireMounted(Path directory) throws IOException {
+    requireMounted(PoolFiles.in(directory));
+  }
+
+  /// As [#requireMounted(Path)], for the files of a pool.
+  public static void requireMounted(PoolFiles files) throws IOException {
+    var _ = new PoolLocationRecord(files, name -> Optional.ofNullable(System.getenv(name))).check();
   }
 
   /// Checks that the file system on which the pool was last served is mounted.
@@ -138,7 +152,7 @@ public final class PoolLocationRecord {
   }
 
   private Optional<Path> variable(String name) {
-    return environment.environment().apply(name).map(Path::of);
+    return variables.apply(name).map(Path::of);
   }
 
   private Location locate() throws IOException {
