@@ -257,10 +257,10 @@ final class DiskRollbackGuard implements RpcHandler {
   }
 
   private static String format(Map<Long, Long> counts, Set<String> marks) {
-    var words =
+    var entries =
         counts.entrySet().stream()
             .skip(Math.max(0, counts.size() - MAX_COUNTERS))
             .map(count -> "%016x=%016x".formatted(count.getKey(), count.getValue()));
-    return Stream.concat(words, marks.stream()).collect(Collectors.joining(" "));
+    return Stream.concat(entries, marks.stream()).collect(Collectors.joining(" "));
   }
 }
