@@ -437,9 +437,7 @@ final class HostWorker {
 
   private List<ResolvedPolicy> policies() {
     var configuration = state.configuration().get();
-    return configuration.policiesOn(host.name()).stream()
-        .map(policy -> ResolvedPolicy.of(policy, configuration))
-        .toList();
+    return configuration.policiesOn(host.name()).stream().map(ResolvedPolicy::of).toList();
   }
 
   /// Cleans up after destinations that are no longer configured.

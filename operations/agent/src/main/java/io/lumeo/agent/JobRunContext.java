@@ -5,6 +5,7 @@ import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.policies.JobSchedule;
 import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.problem.Message;
@@ -155,5 +156,14 @@ public record JobRunContext(
   /// Stores how a run ended.
   public void end(JobRunRecord run, JobRunRecord.Result result, String detail) {
     history().end(run, new JobRunRecord.End(now(), result, detail));
+  }
+
+  /// The installation's record of its backups and their destinations.
+  public BackupCatalog catalog() {
+    return new BackupCatalog(
+        configuration().state(),
+        warning ->
+            System.getLogger(JobRunContext.class.getName())
+                .log(System.Logger.Level.WARNING, warning));
   }
 }

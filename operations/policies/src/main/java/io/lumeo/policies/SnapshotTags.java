@@ -1,5 +1,6 @@
 package io.lumeo.policies;
 
+import io.lumeo.common.Sha256;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
@@ -26,6 +27,7 @@ public final class SnapshotTags {
   private static final String CLASS = "lumeo.class=";
   private static final String GROUP = "lumeo.group=";
   private static final String NAME = "lumeo.name=";
+  private static final String SELECTED = "lumeo.selected=";
   private static final String WRITABLE = "lumeo.writable";
 
   private static final Pattern EPOCH_SECONDS = Pattern.compile("-?\\d{1,11}");
@@ -53,6 +55,18 @@ public final class SnapshotTags {
     var tags = of(new PolicyRunKey(id, run.scheduledAt()), snapshot.volume(), snapshot.classes());
     tags.remove(VolumeTags.MANAGED); // added by the driver that creates it
     return tags;
+  }
+
+  /// The tag of a replicated snapshot whose volume was selected while its policy had these rules.
+  public static String selectedUnder(RetentionPolicy rules) {
+    return SELECTED + Sha256.hex(rules.toString()).substring(0, 16);
+  }
+
+  /// Those of `tags` that are from [#selectedUnder].
+  public static SortedSet<String> selections(SortedSet<String> tags) {
+    var own = new TreeSet<>(tags);
+    own.removeIf(tag -> !tag.startsWith(SELECTED));
+    return own;
   }
 
   /// Adds the name and permission with which a policy's snapshot is created, for [#isModified]. The
@@ -86,7 +100,8 @@ public final class SnapshotTags {
   public static SortedSet<String> ownership(SortedSet<String> tags) {
     var own = new TreeSet<>(tags);
     own.removeIf(tag ->
-        Stream.of(POLICY, SCHEDULED, CLASS, GROUP, NAME, WRITABLE).noneMatch(tag::startsWith));
+        Stream.of(POLICY, SCHEDULED, CLASS, GROUP, NAME, SELECTED, WRITABLE)
+            .noneMatch(tag::startsWith));
     return own;
   }
 

@@ -42,7 +42,9 @@ public record UnownedBackups(
   }
 
   /// Describes the problem and its remedy; empty if there is none.
-  public Optional<String> warning() {
+  ///
+  /// @param options those that select the configuration in a command
+  public Optional<String> warning(List<String> options) {
     if (backups.isEmpty()) {
       return Optional.empty();
     }
@@ -57,6 +59,6 @@ public record UnownedBackups(
                     : "the installation that this one was copied or recovered from",
                 last.shortId(),
                 last.host(),
-                RemedyAction.ADOPT_POLICY.of(policy).command()));
+                RemedyAction.ADOPT_POLICY.of(policy).withOptions(options).command()));
   }
 }

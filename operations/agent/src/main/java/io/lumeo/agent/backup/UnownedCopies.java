@@ -42,7 +42,9 @@ public record UnownedCopies(String policy, ManagedHost host, List<Volume> copies
   }
 
   /// Describes the problem and its remedy; empty if there is none.
-  public Optional<String> warning() {
+  ///
+  /// @param options those that select the configuration in a command
+  public Optional<String> warning(List<String> options) {
     return copies.stream()
         .findFirst()
         .map(first ->
@@ -51,7 +53,7 @@ public record UnownedCopies(String policy, ManagedHost host, List<Volume> copies
                     host.name(),
                     HumanFormat.count(copies.size(), "replicated snapshot"),
                     first.name(),
-                    RemedyAction.ADOPT_POLICY.of(policy).command()));
+                    RemedyAction.ADOPT_POLICY.of(policy).withOptions(options).command()));
   }
 
   /// Assigns the replicated snapshots to this installation.

@@ -137,6 +137,7 @@ public record MigrationRun(
   private SnapshotCopyResult transfer(
       Volume snapshot, Inventory here, SnapshotCopyTarget there, ProgressMonitor progress)
       throws IOException {
+    there.claim(context.catalog());
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
     var job =

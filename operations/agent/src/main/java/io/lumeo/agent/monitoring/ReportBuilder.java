@@ -266,9 +266,7 @@ final class ReportBuilder {
                 new PolicyReport.ReplicationProgress(
                     labels.of(copies.copies().to()), copies.upTo()))
             .toList(),
-        inventory == null
-            ? List.of()
-            : verdicts(ResolvedPolicy.of(policy, configuration), inventory));
+        inventory == null ? List.of() : verdicts(ResolvedPolicy.of(policy), inventory));
   }
 
   /// Retention's current verdicts. A real run also spares snapshots under verification, and allows

@@ -139,7 +139,7 @@ record BackupBacklog(BackupDestination destination) {
   /// A damaged backup must not take the place of a good one, so it stays until it is repaired or
   /// forgotten.
   private List<VolumeBackup> expirable(Set<String> histories) throws StorageException {
-    var catalog = BackupDestination.catalog(destination.context()).read();
+    var catalog = destination.context().catalog().read();
     return destination.backups(backup ->
         histories.contains(backup.history())
             && catalog.owns(backup.version())
@@ -272,7 +272,7 @@ record BackupBacklog(BackupDestination destination) {
 
   /// Complete groups are a series of their own, in which no incomplete one can displace them.
   private Set<BackupGroup> keptGroups() throws StorageException {
-    var catalog = BackupDestination.catalog(destination.context()).read();
+    var catalog = destination.context().catalog().read();
     var groups = BackupGroup.completeIn(destination.backups(backup -> !catalog.isDamaged(backup)));
     var kept = new HashSet<>(groups.keySet());
     deletions(groups.values().stream().map(List::getFirst).toList(), VolumeBackup::host)

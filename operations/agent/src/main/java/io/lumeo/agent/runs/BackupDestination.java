@@ -9,7 +9,6 @@ import io.lumeo.agent.process.ThreadLivenessTracker;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.BackupSettings;
-import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.Inventory;
@@ -69,24 +68,16 @@ final class BackupDestination implements AutoCloseable {
         Optional.of(context.configuration()));
   }
 
-  static BackupCatalog catalog(JobRunContext context) {
-    return new BackupCatalog(
-        context.configuration().state(),
-        warning ->
-            System.getLogger(BackupDestination.class.getName())
-                .log(System.Logger.Level.WARNING, warning));
-  }
-
   /// Never creates the repository: an empty directory may be a disk that is not mounted.
   RepositorySession session() throws StorageException {
     if (session == null) {
-      catalog(context).read().pending().checkPolicy(policy.id());
+      context.catalog().read().pending().checkPolicy(policy.id());
       session =
           new RepositorySession(
               settings.repository(),
               false,
               context.state().secrets(),
-              catalog(context),
+              context.catalog(),
               context.state().time());
       session.store().reportRetriesTo(progress());
     }
@@ -119,13 +110,13 @@ final class BackupDestination implements AutoCloseable {
             volumes(context.system().basicInventory()),
             listing,
             open.catalog().read())
-        .warning();
+        .warning(context.configuration().commandOptions());
   }
 
   /// The backups of this policy that this installation wrote, adopted or inherited.
   List<VolumeBackup> backups(Predicate<VolumeBackup> filter) throws StorageException {
     var listing = session().list();
-    var catalog = catalog(context).read();
+    var catalog = context.catalog().read();
     return listing
         .filter(backup -> settings.id().equals(backup.policy()) && catalog.knows(backup.version()))
         .filter(filter)

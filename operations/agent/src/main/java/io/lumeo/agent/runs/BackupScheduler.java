@@ -100,7 +100,7 @@ public final class BackupScheduler {
     new LastBackupRecorder(
             context.host(),
             (system, change) -> context.state().changes().change(system, author, change))
-        .updateVanished(BackupDestination.catalog(context), inventory);
+        .updateVanished(context.catalog(), inventory);
   }
 
   /// Runs the backup jobs that are due in one repository.

@@ -1,13 +1,13 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.migration.VolumeMigration;
-import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.JobSchedule;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -19,26 +19,13 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// A configured policy, with its schedule parsed.
 ///
 /// @param timetable of its snapshots
-/// @param source for a policy of copies, the one that sends them; null if that is not known
-public record ResolvedPolicy(
-    PolicySettings settings, JobSchedule timetable, @Nullable PolicySettings source) {
-
+public record ResolvedPolicy(PolicySettings settings, JobSchedule timetable) {
   public static ResolvedPolicy of(PolicySettings settings) {
-    return new ResolvedPolicy(settings, settings.timetable().of(settings.id()), null);
-  }
-
-  /// Resolves a policy that may be one of copies.
-  public static ResolvedPolicy of(PolicySettings settings, Configuration configuration) {
-    var source =
-        configuration.policies().stream()
-            .filter(it -> it.copies().stream().anyMatch(to -> to.id().equals(settings.id())))
-            .findAny();
-    return new ResolvedPolicy(settings, of(settings).timetable(), source.orElse(null));
+    return new ResolvedPolicy(settings, settings.timetable().of(settings.id()));
   }
 
   public RetentionPolicy retention() {
@@ -76,11 +63,17 @@ public record ResolvedPolicy(
   /// Returns the test whether a snapshot is of a volume that this policy is about. An id alone does
   /// not say that, because a removed policy may have had the same one.
   Predicate<Volume> scope(Inventory inventory) {
-    if (settings.migration().isPresent() || (isOfCopies() && source == null)) {
+    if (settings.migration().isPresent()) {
       return _ -> true;
     }
-    if (source != null) {
-      return copiesFrom(source, inventory);
+    if (isOfCopies()) {
+      var tag = selectedTag();
+      var confirmed =
+          VolumeSelection.snapshotVolumes(inventory)
+              .filter(copy -> copy.tags().contains(tag))
+              .map(copy -> VolumeSelection.facts(copy).volume())
+              .collect(Collectors.toSet());
+      return copy -> confirmed.contains(VolumeSelection.facts(copy).volume());
     }
     var inScope = new HashMap<String, Boolean>();
     for (var volume : inventory.volumes()) {
@@ -109,18 +102,11 @@ public record ResolvedPolicy(
         && settings.except().stream().noneMatch(matches);
   }
 
-  /// A copy records only the name of its volume, as it was at the time.
-  private static Predicate<Volume> copiesFrom(PolicySettings source, Inventory inventory) {
-    Predicate<String> isSelected =
-        name -> source.volumes().stream().anyMatch(selector -> selector.name().matches(name));
-    var volumes =
-        VolumeSelection.snapshotVolumes(inventory)
-            .filter(
-                copy -> VolumeTags.copiedVolumeIn(copy.tags()).map(isSelected::test).orElse(true))
-            .map(copy -> VolumeSelection.facts(copy).volume())
-            .collect(Collectors.toSet());
-    return copy ->
-        source.migration().isPresent() || volumes.contains(VolumeSelection.facts(copy).volume());
+  /// The tag by which the source of a policy's copies confirms that it selects their volume, which
+  /// the destination cannot see. It is valid only for the present retention rules, so new ones
+  /// never apply to a volume that they were not written for.
+  String selectedTag() {
+    return SnapshotTags.selectedUnder(retention());
   }
 
   /// Whether it manages copies from other hosts, and so creates no snapshots.

@@ -199,7 +199,7 @@ public final class ScrubScheduler {
         new ScrubRun(
             context.host(),
             new SnapshotCopyRun(state.changes(), state.recorder(), author),
-            BackupDestination.catalog(context),
+            context.catalog(),
             state.secrets(),
             state.time());
     var progress =

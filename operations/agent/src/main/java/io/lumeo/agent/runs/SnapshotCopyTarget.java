@@ -5,10 +5,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -68,6 +70,26 @@ public record SnapshotCopyTarget(ManagedHost host, Inventory inventory, Pool poo
     return inventory.pools().stream().filter(Pool::isThin).count() == 1
         ? Optional.empty()
         : Optional.of(inventory.nameOf(pool));
+  }
+
+  /// The pool's address in a [BackupCatalog].
+  public String address() {
+    var location = host.settings().location();
+    return location
+        .selectingDirectory()
+        .map(BackupCatalog::poolAddress)
+        .orElseGet(
+            () -> BackupCatalog.systemAddress(location.displayAddress(), inventory.nameOf(pool)));
+  }
+
+  /// Records that an installation copies to the pool, so that no copy of the installation will.
+  ///
+  /// @throws Refused if it is such a copy
+  public void claim(BackupCatalog catalog) throws StorageException {
+    catalog.read().checkWritable(address());
+    if (Files.isWritable(catalog.directory())) {
+      catalog.remember(address(), pool.uuid());
+    }
   }
 
   /// The display name of a volume in the pool: `vg0/home`.

@@ -19,6 +19,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotCopySettings;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
@@ -30,7 +31,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -177,6 +180,10 @@ public final class SnapshotReplicator {
     private final ResolvedPolicy copies;
     private final Backoff attempts;
     private final Inventory here;
+
+    /// The UUIDs of the policy's volumes.
+    private final Set<String> selected;
+
     private List<String> problems = List.of();
 
     Route(PolicySettings policy, SnapshotCopySettings settings, Inventory here) {
@@ -187,19 +194,22 @@ public final class SnapshotReplicator {
           SnapshotReplicator.this.attempts.computeIfAbsent(
               settings.id(), _ -> new Backoff(context.state().time(), MAX_BACKOFF));
       this.here = here;
+      this.selected = VolumeSelection.uuids(this.policy.volumes(context.name(), here));
     }
 
     /// @return the time of the next round
     Instant run() throws IOException {
-      if (ReplicationBacklog.policySnapshots(policy, here).isEmpty()) {
+      boolean hasBegun =
+          context
+              .history()
+              .firstSeen(RecurringHostJob.copy(copies.id()), context.name())
+              .isPresent();
+      if (ReplicationBacklog.policySnapshots(policy, here).isEmpty() && !hasBegun) {
         attempts.keepOnly(Set.of());
         reportProblems();
         return Instant.MAX;
       }
-      if (context
-          .history()
-          .firstSeen(RecurringHostJob.copy(copies.id()), context.name())
-          .isEmpty()) {
+      if (!hasBegun) {
         recordProgress(
             Optional.empty()); // otherwise a host that is never reached would raise no alert
       }
@@ -223,7 +233,7 @@ public final class SnapshotReplicator {
     private Instant copyUnlessLocked() throws IOException {
       var migration = VolumeMigration.of(policy.settings()).orElse(null);
       if (migration == null) {
-        BackupDestination.catalog(context).read().pending().checkPolicy(policy.id());
+        context.catalog().read().pending().checkPolicy(policy.id());
         return copyOldest(resolveTarget());
       }
       var name = MigrationLocks.ofCopying(migration);
@@ -273,15 +283,17 @@ public final class SnapshotReplicator {
               .orElseThrow(() ->
                   new Unavailable(
                       "destination system %s is not managed yet".formatted(settings.to())));
-      return SnapshotCopyTarget.on(target, settings.pool());
+      var there = SnapshotCopyTarget.on(target, settings.pool());
+      there.claim(context.catalog());
+      return there;
     }
 
     /// Copies the oldest missing snapshot of each volume, so that no volume starves.
     private Instant copyOldest(SnapshotCopyTarget there) throws IOException {
-      var selected = VolumeSelection.uuids(policy.volumes(context.name(), here));
+      confirmSelection(there);
       var missing = ReplicationBacklog.of(policy, copies, here, there, context.now()).missing();
       removeUnwanted(there, missing);
-      releaseUnselected(selected, missing.keySet());
+      releaseUnselected(missing.keySet());
       attempts.keepOnly(missing.keySet());
       var next = Instant.MAX;
       var hasCopied = false;
@@ -301,9 +313,36 @@ public final class SnapshotReplicator {
       var due = comparison.runIfDue(copyRun(), here, after, new CopyProgress());
       problems = new ArrayList<>(comparison.problems(after));
       UnownedCopies.find(policy.id(), settings, after.host(), after.inventory())
-          .warning()
+          .warning(context.configuration().commandOptions())
           .ifPresent(problems::add);
       return due.isBefore(next) ? due : next;
+    }
+
+    /// Tells the destination's retention [which volumes][ResolvedPolicy#selectedTag] it applies to.
+    private void confirmSelection(SnapshotCopyTarget there) throws StorageException {
+      var confirmed = new HashSet<String>();
+      var all = ReplicationBacklog.policySnapshots(copies, there.inventory());
+      var tag = copies.selectedTag();
+      all.stream()
+          .filter(copy -> copy.tags().contains(tag))
+          .forEach(copy -> confirmed.add(VolumeSelection.facts(copy).volume()));
+      for (var copy :
+          all.stream().sorted(Comparator.comparing(SnapshotCopier::takenAt).reversed()).toList()) {
+        var volume = VolumeSelection.facts(copy).volume();
+        var present = SnapshotTags.selections(copy.tags());
+        var wanted = new TreeSet<>(present);
+        if (selected.contains(volume) && confirmed.add(volume)) {
+          wanted = new TreeSet<>(Set.of(tag));
+        } else if (!selected.contains(volume) && SnapshotTags.isFrom(context.name(), copy.tags())) {
+          wanted.clear();
+        }
+        if (!wanted.equals(present)) {
+          copyRun()
+              .applier()
+              .applyOrThrow(
+                  there.host().system(), new Change.SetTags(copy.uuid(), wanted, present));
+        }
+      }
     }
 
     /// An unreadable snapshot must not block later ones: after some attempts the next is tried.
@@ -338,13 +377,18 @@ public final class SnapshotReplicator {
 
     private SnapshotCopyRun.Job job(Volume snapshot, SnapshotCopyTarget there) throws Refused {
       var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
+      var facts = VolumeSelection.facts(snapshot);
+      var tags = SnapshotTags.ofCopy(facts, run, copies.id());
+      if (selected.contains(facts.volume())) {
+        tags.add(copies.selectedTag());
+      }
       return SnapshotCopyRun.Job.of(
           context.host(),
           here,
           snapshot,
           there,
           there.freeName(context.name(), snapshot.name()),
-          SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, copies.id()),
+          tags,
           copies.id());
     }
 
@@ -412,7 +456,7 @@ public final class SnapshotReplicator {
     }
 
     /// Releases the holds of volumes that the policy no longer selects.
-    private void releaseUnselected(Set<String> selected, Set<String> missing) throws IOException {
+    private void releaseUnselected(Set<String> missing) throws IOException {
       for (var snapshot : ReplicationBacklog.policySnapshots(policy, here)) {
         var facts = VolumeSelection.facts(snapshot);
         if (facts.holds().contains(copies.id())

@@ -25,6 +25,7 @@ import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.Slow;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,6 +44,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Verifies that a policy's snapshots are replicated to another host despite network failures.
 class SnapshotReplicatorTest {
@@ -172,12 +175,72 @@ class SnapshotReplicatorTest {
 
     configure(POLICY.replace("h*", "mail") + keepOne);
     assertThat(expiredCopies()).isEmpty();
+    copy();
+    assertThat(expiredCopies()).isEmpty();
     configure(POLICY + keepOne);
+    copy();
     assertThat(expiredCopies()).isNotEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNewVolumeWithAnOldNameLeavesTheOldOnesCopies(boolean changesRetention) throws Exception {
+    var byAge =
+        COPIES.replace(
+            "daily: 5, weekly: 0, monthly: 3", "within: 5d, daily: 0, weekly: 0, monthly: 0");
+    configure(POLICY + byAge);
+    protect();
+    for (int day = 0; day < 4; day++) {
+      nextDay();
+      copy();
+    }
+    var old = copies().stream().map(Volume::uuid).toList();
+
+    source.apply(source.plan(new Change.Rename(home, "former")), ProgressMonitor.none());
+    source.thinVolume("thin", "home", GIB);
+    configure(POLICY + (changesRetention ? byAge.replace("5d", "1d") : byAge));
+    for (int day = 0; day < 12; day++) {
+      nextDay();
+      copy();
+    }
+
+    assertThat(copies())
+        .map(Volume::uuid)
+        .containsAll(old)
+        .hasSizeBetween(old.size() + 2, old.size() + 7);
+  }
+
+  @Test
+  void aCopiedStateDirectorySendsNothingToTheOriginalsTarget() throws Exception {
+    protect();
+    nextDay();
+    copy();
+    var state = configuration.state();
+    var original =
+        Files.move(state.resolve("backup-catalog.json"), directory.resolve("original.json"));
+    // Another inode number is what a copy of the directory finds in the file.
+    Files.writeString(
+        state.resolve("backup-catalog.json"),
+        Files.readString(original).replaceFirst("(\"inode\": ?)", "$11"));
+    int applied = backup.applied().size();
+
+    nextDay();
+    copy();
+    assertThat(backup.applied()).hasSize(applied);
+    assertThat(fixture.problems().all()).singleElement().asString().contains("this is a copy");
+
+    var target = AgentFixture.host(backup);
+    fixture
+        .on(target)
+        .catalog()
+        .takeOver(SnapshotCopyTarget.on(target, Optional.empty()).address());
+    nextDay();
+    copy();
+    assertThat(copies()).hasSize(3);
+  }
+
   private List<RetentionCandidate> expiredCopies() throws StorageException {
-    var policy = ResolvedPolicy.of(configuration.policiesOn("backup").getLast(), configuration);
+    var policy = ResolvedPolicy.of(configuration.policiesOn("backup").getLast());
     return RetentionRun.plan(
             policy, backup.inventory(), Set.of(), fixture.time.instant(), Duration.ZERO)
         .deletions();

@@ -127,8 +127,16 @@ public record BackupService(ServiceContext context) {
   }
 
   /// Accepts the repository that is now at an address, although earlier backups went to another, or
-  /// it is that of the installation from which this one was copied. Returns the address.
+  /// the repository or copy target of the installation from which this one was copied. Returns the
+  /// address.
   public String trust(RepositoryOptions options) throws IOException {
+    var catalog = new BackupCatalog(context.stateDirectory(""), context::warn);
+    var pool =
+        catalog.read().copyDestination(options.repository()).filter(_ -> options.allowsAddress());
+    if (pool.isPresent()) {
+      catalog.takeOver(pool.get());
+      return options.repository();
+    }
     try (var session = options.open(context, "")) {
       if (!session.catalog().read().destinations().containsKey(session.store().name())) {
         throw new StorageException.NotFound(

@@ -17,7 +17,6 @@ import io.lumeo.service.snapshot.SnapshotOperationResults;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.Timeline;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,15 +72,14 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
       results.add(destination.createPool());
     }
     var target = destination.open(context);
+    catalog.read().checkWritable(target.address());
     var holder = destination.holder(target);
     var planned = job(found, target, holder, name); // refuses the volume's own pool
     try (var workspace = context.workspace(found.configuration())) {
       if (context.dryRun()) {
         return SnapshotCopyReport.of(found, List.of(dryRun(run(workspace), found, planned)), null);
       }
-      if (directory.isPresent() && Files.isWritable(state)) {
-        catalog.remember(directory.get(), target.pool().uuid());
-      }
+      target.claim(catalog);
       var snapshots =
           new TransferSnapshots(context, found, target.pool().uuid(), run(workspace).applier());
       var source = snapshots.take(results);

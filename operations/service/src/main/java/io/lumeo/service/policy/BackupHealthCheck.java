@@ -6,7 +6,6 @@ import io.lumeo.agent.backup.LastBackupRecorder;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.backup.ScrubRun;
 import io.lumeo.agent.backup.UnownedBackups;
-import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.runs.BackupScheduler;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.block.StorageException;
@@ -84,11 +83,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
         checks.put(
             at,
             start(() ->
-                destinations
-                    .unownedCopies(settings)
-                    .flatMap(UnownedCopies::warning)
-                    .map(text -> at.problem(at.failure, text))
-                    .stream()
+                destinations.check(settings).map(text -> at.problem(at.failure, text)).stream()
                     .toList()));
       }
     }
@@ -270,7 +265,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
       var catalog = session.catalog().read();
       var problems = new ArrayList<Problem>();
       UnownedBackups.find(at.policy, settings, volumes, listing, catalog)
-          .warning()
+          .warning(destinations.configuration().commandOptions())
           .ifPresent(text -> problems.add(at.problem(ProblemCode.BACKUP_OTHER_WRITER, text)));
       var histories =
           listing.filter(backup -> settings.id().equals(backup.policy())).backups().stream()

@@ -170,9 +170,7 @@ public record MaintenanceService(LocalServiceContext context) {
     var lines = new ArrayList<OperationResult>();
     for (var settings : configuration.policiesOn(host.name())) {
       if (policy == null ? settings.enabled() : settings.id().equals(policy)) {
-        lines.addAll(
-            OperationResult.of(
-                host.name(), retention.run(ResolvedPolicy.of(settings, configuration))));
+        lines.addAll(OperationResult.of(host.name(), retention.run(ResolvedPolicy.of(settings))));
       }
     }
     return lines;

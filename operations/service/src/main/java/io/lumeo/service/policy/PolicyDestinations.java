@@ -23,25 +23,22 @@ import java.util.Optional;
 /// Inspects the repositories and hosts that a policy sends snapshots to.
 record PolicyDestinations(
     ServiceContext context, Configuration configuration, ResolvedPolicy policy) {
-  /// Empty for the target of a migration, which is not among the hosts.
-  Optional<UnownedCopies> unownedCopies(SnapshotCopySettings settings) throws IOException {
-    for (var host : configuration.hosts()) {
-      if (host.name().equals(settings.to())) {
-        var there = SnapshotCopyTarget.on(context.open(configuration, host), settings.pool());
-        return Optional.of(
-            UnownedCopies.find(policy.id(), settings, there.host(), there.inventory()));
-      }
+  /// Checks the destination of the policy's copies.
+  ///
+  /// @return a warning if another installation has copies there
+  /// @throws StorageException if it is inaccessible, or that of this installation's original
+  Optional<String> check(SnapshotCopySettings settings) throws IOException {
+    var there = target(settings).orElse(null);
+    if (there == null) {
+      return Optional.empty();
     }
-    return Optional.empty();
+    catalog().read().checkWritable(there.address());
+    return unownedCopies(settings, there).warning(configuration.commandOptions());
   }
 
   RepositorySession open(BackupSettings settings) throws StorageException {
     return new RepositorySession(
-        settings.repository(),
-        false,
-        context.secrets(),
-        new BackupCatalog(configuration.state(), context::warn),
-        context.time());
+        settings.repository(), false, context.secrets(), catalog(), context.time());
   }
 
   List<PolicyRunService.Adoption> adopt() throws IOException {
@@ -85,20 +82,46 @@ record PolicyDestinations(
       }
     }
     for (var settings : policy.settings().copies()) {
-      var unowned = unownedCopies(settings);
-      int count = unowned.map(found -> found.copies().size()).orElse(0);
-      if (confirm(count, "replicated snapshot", settings.to())) {
-        unowned.orElseThrow().adopt((system, change) -> changes.change(system, author, change));
+      var there = target(settings).orElse(null);
+      int count = 0;
+      if (there != null) {
+        var unowned = unownedCopies(settings, there);
+        count = unowned.copies().size();
+        if (confirm(count, "replicated snapshot", settings.to())) {
+          unowned.adopt((system, change) -> changes.change(system, author, change));
+        }
+        if (!context.dryRun()) {
+          catalog().takeOver(there.address());
+        }
       }
       results.add(new PolicyRunService.Adoption(settings.to(), count));
     }
-    var catalog = new BackupCatalog(configuration.state(), context::warn);
     if (!context.dryRun()) {
-      catalog.updatePending(pending ->
-          pending.without(
-              List.of(policy.id()), volumes.stream().map(VolumeBackup::historyOf).toList()));
+      catalog()
+          .updatePending(pending ->
+              pending.without(
+                  List.of(policy.id()), volumes.stream().map(VolumeBackup::historyOf).toList()));
     }
     return results;
+  }
+
+  /// Empty for the target of a migration, which is not among the hosts.
+  private Optional<SnapshotCopyTarget> target(SnapshotCopySettings settings) throws IOException {
+    for (var host : configuration.hosts()) {
+      if (host.name().equals(settings.to())) {
+        return Optional.of(
+            SnapshotCopyTarget.on(context.open(configuration, host), settings.pool()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private UnownedCopies unownedCopies(SnapshotCopySettings settings, SnapshotCopyTarget there) {
+    return UnownedCopies.find(policy.id(), settings, there.host(), there.inventory());
+  }
+
+  private BackupCatalog catalog() {
+    return new BackupCatalog(configuration.state(), context::warn);
   }
 
   /// Returns whether to go ahead.

@@ -3,7 +3,6 @@ package io.lumeo.service.policy;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.AutoExtendExplanation;
@@ -97,8 +96,7 @@ public record PolicyRunService(ServiceContext context) {
     for (var copies : policy.settings().copies()) {
       try {
         new PolicyDestinations(context, run.configuration(), policy)
-            .unownedCopies(copies)
-            .flatMap(UnownedCopies::warning)
+            .check(copies)
             .ifPresent(context::warn);
       } catch (StorageException failure) {
         results.add(
@@ -133,7 +131,7 @@ public record PolicyRunService(ServiceContext context) {
     var policies =
         configuration.policiesAndCopies().stream()
             .filter(policy -> id == null || policy.id().equals(id))
-            .map(policy -> ResolvedPolicy.of(policy, configuration))
+            .map(ResolvedPolicy::of)
             .toList();
     if (id != null && policies.isEmpty()) {
       throw new StorageException.NotFound(

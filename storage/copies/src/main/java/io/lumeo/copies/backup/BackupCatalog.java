@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// An installation's record of its backups: which repository is at an address, which backups it may
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 /// be saved. Safe for concurrent use by threads and processes.
 public final class BackupCatalog {
   private static final String POOL = "pool ";
+  private static final String SYSTEM = "system ";
   private static final String FILE = "backup-catalog.json";
   private static final int MAX_BYTES = 256 << 20;
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -115,18 +117,26 @@ public final class BackupCatalog {
       return adoption == null ? PendingAdoption.NONE : adoption;
     }
 
-    /// Checks that this installation may add backups to a repository, or delete any there.
+    /// Checks that this installation may add backups or copies at an address, or delete any there.
     ///
-    /// @throws StorageException.Refused if the repository is its original's
+    /// @throws StorageException.Refused if the destination is its original's
     public void checkWritable(String address) throws StorageException.Refused {
       if (originalsDestinations != null && originalsDestinations.contains(address)) {
         throw new StorageException.Refused(
-            "this is a copy of the pool or machine that backs up to %s".formatted(address),
+            "this is a copy of the pool or machine that backs up to %s"
+                .formatted(displayed(address)),
             RemedyAction.TRUST_REPOSITORY
-                .of(address)
+                .of(displayed(address))
                 .withInstruction(
-                    "use another repository, or if the original is gone, run '{command}'"));
+                    "use another destination, or if the original is gone, run '{command}'"));
       }
+    }
+
+    /// The address of the pool to which snapshots have been copied, given as messages show it.
+    public Optional<String> copyDestination(String displayed) {
+      return Stream.of(SYSTEM + displayed, poolAddress(Path.of(displayed)))
+          .filter(destinations::containsKey)
+          .findFirst();
     }
 
     /// Whether this installation wrote or has adopted a backup.
@@ -240,7 +250,7 @@ public final class BackupCatalog {
     });
   }
 
-  /// Lets a copied installation [write][Contents#checkWritable] to its original's repository.
+  /// Lets a copied installation [write][Contents#checkWritable] to its original's destination.
   public void takeOver(String address) throws StorageException {
     update(contents ->
         contents.originalsDestinations == null
@@ -254,6 +264,11 @@ public final class BackupCatalog {
   /// The address under which the pool in a directory is [remembered][#remember].
   public static String poolAddress(Path directory) {
     return POOL + directory.toAbsolutePath().normalize();
+  }
+
+  /// The address under which a pool that has no directory is [remembered][#remember].
+  public static String systemAddress(String system, String pool) {
+    return SYSTEM + (system + ":" + pool).replace(' ', '-');
   }
 
   /// Assigns the version of a new backup, and owns it before it exists, so that a crash leaves no
@@ -358,6 +373,10 @@ public final class BackupCatalog {
     } catch (IOException e) {
       throw StorageException.from("write " + directory.resolve(FILE), e);
     }
+  }
+
+  private static String displayed(String address) {
+    return address.replaceFirst("^(%s|%s)".formatted(POOL, SYSTEM), "");
   }
 
   private static Contents empty() {
