@@ -143,16 +143,19 @@ test('a backup is restored; damage and a missing disk are shown; and everything 
   await visit.end(/40[34] \(/);
 });
 
-test('a policy warns when it gets a repository inside the pool', async ({ browser }) => {
+test('a policy is refused a repository inside its pool', async ({ browser }) => {
+  await api('POST', '/repositories', { name: 'outside', address: join(directory, 'outside'), password: PASSWORD });
+  await api('DELETE', '/repositories/outside');
+  execFileSync('mv', [join(directory, 'outside'), join(poolDirectory, 'inside')]);
   await api('POST', '/repositories', { name: 'inside', address: join(poolDirectory, 'inside'), password: PASSWORD });
   await api('POST', '/policies', { id: 'risky', volumes: ['local:office'], schedule: '0 0 29 2 *', keep: 2 });
   const visit = await Visit.signedIn(browser, 'administrator');
   await visit.page.goto('/policies/risky');
   await visit.page.getByRole('button', { name: 'Add backups' }).click();
   await visit.page.getByRole('dialog').getByRole('combobox').selectOption('inside');
-  await visit.confirm('Save');
-  await visit.page.getByText("is in the pool's directory, so its backups would be lost").waitFor();
-  await visit.end();
+  await visit.page.getByRole('dialog').getByRole('button', { name: 'Save', exact: true }).click();
+  await visit.page.getByRole('dialog').getByText("is in the pool's directory, so its backups would be lost").waitFor();
+  await visit.end(/4\d\d \(/);
   await api('DELETE', '/policies/risky');
   await api('DELETE', '/repositories/inside');
 });

@@ -81,7 +81,11 @@ public record CliSession(ProcessEnvironment environment, CliConsole console, Sto
   }
 
   public int print(CliConfigurationOptions options, List<OperationResult> results) {
-    var lines = results.stream().map(OperationResultRow::of).toList();
+    var lines =
+        results.stream()
+            .map(result -> result.withCommandOptions(options.commandOptions()))
+            .map(OperationResultRow::of)
+            .toList();
     printer(options).list(lines, OperationResultRow.COLUMNS);
     return OperationResultRow.exitCode(lines);
   }

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.storage.naming.StorageAddress;
 import java.nio.file.Files;
@@ -15,9 +16,13 @@ import picocli.CommandLine.Model.CommandSpec;
 ///
 /// @param command as parsed
 record ErrorRemedyTargeter(CommandSpec command) {
+
   Remedy applyTo(Remedy remedy) {
     var systems = addressedSystems();
-    if (hasTarget() || systems.size() > 1) {
+    boolean isForSource =
+        remedy.action() == RemedyAction.TRUST_REPOSITORY
+            || (remedy.action() == RemedyAction.SCRUB_POOL && command.name().equals("copy"));
+    if ((hasTarget() && !isForSource) || systems.size() > 1) {
       return remedy.withDefaultOptions(configurationOptions()); // it may concern either system
     }
     var system = systems.stream().findFirst().orElse("");

@@ -90,6 +90,7 @@ class HostConfirmationTest {
     // They need a cluster: ClusterFileCommandsTest sees them ask.
     Stream.of("upload", "download", "delete", "restore", "rule")
         .forEach(verb -> known.add("client " + verb));
+    known.add("backup init"); // covered by PolicyEditingTest
     known.add("backup forget"); // BackupServiceTest sees it ask
     known.add("backup restore"); // covered by MachineRecoveryIT
     known.addAll(List.of("backup unlock", "policy adopt")); // covered by BackupOwnershipIT

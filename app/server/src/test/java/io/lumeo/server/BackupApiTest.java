@@ -39,7 +39,7 @@ class BackupApiTest {
   }
 
   @Test
-  void addingARepositoryInThePoolsDirectoryOrUsingItInAPolicyReturnsAWarning() throws Exception {
+  void aRepositoryInThePoolsDirectoryIsRefused() throws Exception {
     var request =
         Map.of(
             "name",
@@ -49,15 +49,9 @@ class BackupApiTest {
             "password",
             "secret");
 
-    assertThat(server.own("POST", REPOSITORIES, Json.writeString(request)).field("warning"))
+    assertThat(server.own("POST", REPOSITORIES, Json.writeString(request)).body())
         .contains("is in the pool's directory");
-
-    var policy =
-        Map.of("volumes", List.of("vol0"), "schedule", "@weekly", "backups", List.of("inside"));
-    assertThat(server.own("POST", "/api/v1/policies", Json.writeString(policy)).body())
-        .contains("is in the pool's directory");
-    assertThat(server.own("PATCH", "/api/v1/policies/vol0", "{\"keep\": 3}").body())
-        .contains("\"warnings\":[]");
+    assertThat(server.own("GET", REPOSITORIES, "").body()).doesNotContain("inside");
   }
 
   @Test
@@ -156,7 +150,7 @@ class BackupApiTest {
   @Test
   void anAdministratorGetsNoAccessToTheHost() throws Exception {
     var admin = bearer("administrator", "");
-    var outside = directory.resolve("outside").toString();
+    var outside = server.repositoryAddress("outside").toString();
     var restore = VAULT + "/backups/" + server.backUp("vol0") + "/restore";
     for (var address : List.of(outside, "s3:http://127.0.0.1:1/bucket")) {
       assertThat(

@@ -26,6 +26,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,9 @@ final class ServerFixture implements AutoCloseable {
   private final LumeoServer server;
   private final String owner;
   private final Path directory;
+
+  /// Outside the pool's directory, which may hold no repository.
+  private final Path backups = Files.createTempDirectory("backups");
 
   ServerFixture(Path directory) throws IOException {
     this.directory = directory;
@@ -351,9 +355,14 @@ final class ServerFixture implements AutoCloseable {
     return names;
   }
 
+  /// Where a repository can be created.
+  Path repositoryAddress(String name) {
+    return backups.resolve(name);
+  }
+
   /// Adds the repository `vault` and returns its directory.
   Path addRepository() throws IOException, InterruptedException {
-    var address = directory.resolve("vault");
+    var address = repositoryAddress("vault");
     create(
         "POST",
         "/api/v1/repositories",
@@ -443,5 +452,10 @@ final class ServerFixture implements AutoCloseable {
     client.close();
     server.close();
     provider.close();
+    try (var files = Files.exists(backups) ? Files.walk(backups) : Stream.<Path>empty()) {
+      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
   }
 }

@@ -44,6 +44,8 @@ public record RetentionCandidate(
     MISDATED_NEWEST,
     /// Its policy's id now stands for other volumes than the one that it was taken of.
     OUT_OF_SCOPE,
+    /// Some of its data is known to be wrong or unreadable.
+    DAMAGED,
     /// Its store overflowed. Nothing can be read from it.
     INVALID
   }

@@ -122,6 +122,7 @@ public final class RetentionPlanner {
     private static final Comparator<RetentionCandidate> NEWEST_FIRST =
         Comparator.comparing(VolumePass::age)
             .reversed()
+            .thenComparing(snapshot -> snapshot.is(RetentionCandidate.State.DAMAGED))
             .thenComparing(RetentionCandidate::name)
             .thenComparing(RetentionCandidate::uuid);
 
@@ -162,6 +163,7 @@ public final class RetentionPlanner {
       policy.buckets().forEach(this::keepBuckets);
       dropBeyond(maximum, inUse);
       keepMinimum();
+      keepNewestIntact();
       keepAllAfterClockJump(warnings);
       for (var snapshot : snapshots) {
         verdicts.add(verdict(snapshot));
@@ -354,6 +356,18 @@ public final class RetentionPlanner {
           kept++;
         }
       }
+    }
+
+    /// Damaged snapshots expire like others, or one bad block that they all share would fill the
+    /// pool.
+    private void keepNewestIntact() {
+      candidates.stream()
+          .map(Candidate::snapshot)
+          .filter(snapshot -> !snapshot.is(RetentionCandidate.State.DAMAGED))
+          .findFirst()
+          .filter(snapshot -> !isKept(snapshot))
+          .filter(_ -> candidates.getFirst().snapshot().is(RetentionCandidate.State.DAMAGED))
+          .ifPresent(snapshot -> keep(snapshot, "all newer snapshots are damaged"));
     }
 
     private void keepAllAfterClockJump(List<String> warnings) {

@@ -2,6 +2,7 @@ package io.lumeo.policies;
 
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -164,6 +165,9 @@ public final class SnapshotTags {
     }
     if (snapshot.health().state() == HealthStatus.State.INVALID) {
       states.add(RetentionCandidate.State.INVALID);
+    }
+    if (!VolumeDamage.rangesOf(snapshot).isEmpty()) {
+      states.add(RetentionCandidate.State.DAMAGED);
     }
     var tagged = value(tags, SOURCE_VOLUME);
     var origin = snapshot.origin() == null ? "" : snapshot.origin();

@@ -12,10 +12,13 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests retention. The numbers refer to the user reports listed in the design document.
 class RetentionPlannerTest {
@@ -52,6 +55,25 @@ class RetentionPlannerTest {
             "2025-06-30",
             "2025-05-31",
             "2025-04-30");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  void damagedSnapshotsExpireButNeverDisplaceTheNewestIntactOne(long seed) {
+    var random = new Random(seed);
+    var all = daily(LocalDate.parse("2026-02-01"), 47);
+    int intact = random.nextInt(all.size());
+    for (int i = 0; i < all.size(); i++) {
+      if (i > intact || (i < intact && random.nextBoolean())) {
+        all.set(i, all.get(i).marked(State.DAMAGED));
+      }
+    }
+    var usual = RetentionPlanner.plan(daily(LocalDate.parse("2026-02-01"), 47), STANDARD, NOW);
+    var expected = new TreeSet<>(names(usual.kept()));
+    expected.add(all.get(intact).name());
+
+    assertThat(names(RetentionPlanner.plan(all, STANDARD, NOW).kept()))
+        .containsExactlyInAnyOrderElementsOf(expected);
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.Message;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.plan.Plan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,17 @@ public record OperationResult(
 
   public static OperationResult dryRun(String host, String object, String message) {
     return new OperationResult(host, object, Status.DRY_RUN, message);
+  }
+
+  /// Returns a copy whose failure suggests commands with these options, unless they have their own.
+  public OperationResult withCommandOptions(List<String> options) {
+    if (cause == null || !message().equals(cause.getMessage())) {
+      return this;
+    }
+    var remedies =
+        cause.problem().remedies().stream().map(one -> one.withDefaultOptions(options)).toList();
+    var text = Message.verbatim(Remedy.appendTo(cause.problem().detail(), remedies));
+    return new OperationResult(host, verb, object, status, text, commands, cause);
   }
 
   public OperationResult withVerb(String auditVerb) {

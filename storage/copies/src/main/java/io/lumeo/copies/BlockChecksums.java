@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -88,6 +89,23 @@ public final class BlockChecksums implements Closeable {
         throw failure;
       }
     }
+  }
+
+  /// The units within some ranges that have data and no checksum.
+  List<VolumeRange> unrecorded(List<VolumeRange> ranges) throws IOException {
+    var found = new ArrayList<VolumeRange>();
+    for (var range : ranges) {
+      for (long at = range.offset() / UNIT_BYTES * UNIT_BYTES; at < range.end(); at += UNIT_BYTES) {
+        var mapping = read(mappings, at / UNIT_BYTES, MAPPING_BYTES);
+        long dataUnit = mapping.getLong();
+        long generation = mapping.getLong();
+        var entry = read(checksums, dataUnit, Long.BYTES);
+        if (generation != 0 && seal(entry.getInt(), at, generation) != entry.getInt()) {
+          found.add(new VolumeRange(at, UNIT_BYTES));
+        }
+      }
+    }
+    return VolumeRange.normalize(found, Long.MAX_VALUE);
   }
 
   /// Compares a unit with its earlier checksum, or records the first one.

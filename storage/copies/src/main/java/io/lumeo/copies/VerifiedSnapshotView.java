@@ -33,17 +33,31 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
 
   private final Volume snapshot;
   private final Path state;
+  private final EarlierBackups backups;
   private final boolean isSalvaging;
   private @Nullable BlockChecksums checksums;
   private boolean isUnavailable;
   private List<VolumeRange> damage = List.of();
 
   private VerifiedSnapshotView(
-      StorageSystem system, Volume snapshot, Path state, boolean isSalvaging) {
+      StorageSystem system,
+      Volume snapshot,
+      Path state,
+      EarlierBackups backups,
+      boolean isSalvaging) {
     super(system);
     this.snapshot = snapshot;
     this.state = state;
+    this.backups = backups;
     this.isSalvaging = isSalvaging;
+  }
+
+  /// The backups that may have checksums which the [BlockChecksums] lack.
+  public interface EarlierBackups {
+    /// Compares ranges of the snapshot with them, and marks the damage.
+    ///
+    /// @throws StorageException.Damaged if the snapshot differs
+    void check(List<VolumeRange> ranges) throws StorageException;
   }
 
   /// A transfer that accepts wrong data.
@@ -67,7 +81,7 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
       return transfer.from(system);
     }
 
-    var view = new VerifiedSnapshotView(system, snapshot, state, true);
+    var view = new VerifiedSnapshotView(system, snapshot, state, _ -> {}, true);
     try {
       var result = transfer.from(view);
       wrong.accept(view.damage());
@@ -95,13 +109,17 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
       Inventory inventory,
       Volume snapshot,
       Path state,
+      EarlierBackups backups,
       SnapshotCopier.ChangeApplier applier,
       Operation<T> transfer)
       throws StorageException {
-    if (!lacksChecksums(inventory, snapshot) || snapshot.tags().contains(VolumeTags.SALVAGED)) {
+    if (snapshot.tags().contains(VolumeTags.SALVAGED)) {
       return transfer.apply(system);
     }
-    var view = new VerifiedSnapshotView(system, snapshot, state, false);
+    if (!lacksChecksums(inventory, snapshot)) {
+      return ReadFailureView.transfer(system, snapshot, transfer);
+    }
+    var view = new VerifiedSnapshotView(system, snapshot, state, backups, false);
     try {
       return transfer.apply(view);
     } catch (StorageException.Damaged failure) {
@@ -123,6 +141,7 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
       return super.open(volume, ranges, writable);
     }
     openChecksums();
+    checkUnrecorded(ranges);
     return new VerifyingChannel(super.open(volume, ranges, writable), ranges);
   }
 
@@ -135,6 +154,20 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
       } catch (IOException e) {
         giveUp(e);
       }
+    }
+  }
+
+  private synchronized void checkUnrecorded(List<VolumeRange> ranges) throws StorageException {
+    List<VolumeRange> unrecorded = List.of();
+    try {
+      if (checksums != null && !isUnavailable) {
+        unrecorded = checksums.unrecorded(ranges);
+      }
+    } catch (IOException e) {
+      giveUp(e);
+    }
+    if (!unrecorded.isEmpty()) {
+      backups.check(unrecorded);
     }
   }
 

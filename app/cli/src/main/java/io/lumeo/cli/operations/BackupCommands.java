@@ -117,7 +117,7 @@ final class BackupCommands {
       description = "Create a repository or connect to one, and optionally name it.",
       footer = {
         "",
-        "With a new name, the password, and an S3 key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, are stored in private files. Keep a copy of the password on another machine: without it, the backups are lost. Without a new name, this also replaces a lost repository, so check that its disk is mounted."
+        "With a new name, the password, and an S3 key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, are stored in private files. Keep a copy of the password on another machine: without it, the backups are lost. Without a new name, this also replaces a lost repository, after confirmation."
       })
   int init(
       @Parameters(
@@ -138,6 +138,10 @@ final class BackupCommands {
       // For the released spelling, which must not replace a lost repository.
       @Option(names = "--named", hidden = true, description = "Require a name and an address.")
           boolean named,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do not ask before a lost repository is replaced.")
+          boolean yes,
       @Mixin ConfigEditOptions options)
       throws IOException {
     if (address == null) {
@@ -148,7 +152,9 @@ final class BackupCommands {
         throw new StorageException.InvalidArgument(
             "--upload-limit is stored with a name; specify a name and an address");
       }
-      var ready = backups(options).initialize(password.repository(repository, null));
+      var ready =
+          new BackupService(session.context(options, yes))
+              .initialize(password.repository(repository, null));
       return session.finish(
           options,
           "initialize the repository " + ready,

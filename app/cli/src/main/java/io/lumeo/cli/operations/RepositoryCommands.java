@@ -82,7 +82,7 @@ final class RepositoryCommands {
       description = "Accept another repository at a known address.",
       footer = {
         "",
-        "Backups refuse a repository that differs from the one that they went to before. Run this once for each disk of a rotation."
+        "Backups refuse a repository that differs from the one that they went to before. Run this once for each disk of a rotation. A copied pool also refuses the repositories and copy targets of its original; run this for each if the original is gone."
       })
   int trust(
       @Parameters(paramLabel = "REPOSITORY", description = BackupCommands.REPOSITORY)

@@ -172,21 +172,29 @@ class NativePoolOperationsTest {
   }
 
   @Test
-  void aRepositoryInThePoolsDirectoryCausesAWarning() {
+  void aRepositoryInThePoolsDirectoryIsRefused() throws IOException {
     lumeo.environment.put("RESTIC_PASSWORD", "secret");
+    lumeo.run("backup init %s-old --dir %1$s".formatted(pool).split(" "));
+    Files.move(Path.of(pool + "-old"), Path.of(pool + "/old"));
+    assertThat(lumeo.run("backup init old %s/old --dir %1$s".formatted(pool).split(" ")).out())
+        .contains("add one elsewhere with 'lumeo backup init NAME ADDRESS --dir")
+        .doesNotContain("policy add");
     for (var command :
         List.of(
-            "backup init %s/plain --dry-run --dir %1$s",
-            "backup create web %s/new/first --dry-run --dir %1$s",
-            "backup init inside %s/named --dir %1$s",
-            "policy add web --daily --backup inside --dir %s")) {
+            "backup init %s/new --dir %1$s",
+            "backup create web %s/new/first --dir %1$s",
+            "backup init inside %s/new --dir %1$s",
+            "backup create web old --dir %s",
+            "policy add web --daily --backup old --dir %s")) {
       assertThat(lumeo.run(command.formatted(pool).split(" ")).err())
           .as(command)
           .contains("is in the pool's directory, so its backups would be lost");
     }
-    assertThat(lumeo.run("backup init other %s/other --dir %1$s".formatted(pool).split(" ")).out())
-        .contains("add one elsewhere with 'lumeo backup init NAME ADDRESS --dir")
-        .doesNotContain("policy add");
+    assertThat(Path.of(pool + "/new")).doesNotExist();
+    assertThat(Path.of(pool + "/old/snapshots"))
+        .satisfiesAnyOf(
+            it -> assertThat(it).doesNotExist(), it -> assertThat(it).isEmptyDirectory());
+    assertThat(lumeo.run("policy", "list", "--dir", pool.toString()).out()).doesNotContain("old");
     assertThat(
             lumeo
                 .run("backup init %s-beside --dry-run --dir %1$s".formatted(pool).split(" "))

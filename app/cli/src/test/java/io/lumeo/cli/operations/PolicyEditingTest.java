@@ -262,6 +262,7 @@ class PolicyEditingTest {
     Files.move(disk, directory.resolve("unmounted"));
     assertThat(lumeo.run("backup", "repository", "list").out()).contains("unavailable");
     lumeo.fails(3, "check that its disk is mounted", "backup init again " + disk);
+    assertThat(lumeo.run("backup", "init", disk.toString()).err()).contains("not mounted", "--yes");
     assertThat(disk).doesNotExist();
 
     init(directory.resolve("other").toString());

@@ -86,7 +86,7 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
       for (var destination : destinations.entrySet()) {
         var good =
             destination.getValue().stream()
-                .filter(backup -> !catalog.isDamaged(backup) && !backup.salvaged())
+                .filter(backup -> !catalog.isDamaged(backup))
                 .filter(backup ->
                     catalog.knows(backup.version())
                         || inventory.volume(backup.snapshotUuid()).isPresent())

@@ -35,6 +35,7 @@ public final class RepositorySession implements AutoCloseable {
   private final ObjectStore store;
   private final Function<String, Optional<String>> environment;
 
+  private final SecretReader secrets;
   private final InstantSource clock;
   private BackupCatalog catalog;
   private @Nullable ResticRepository repository;
@@ -54,6 +55,7 @@ public final class RepositorySession implements AutoCloseable {
     this.settings = settings;
 
     this.catalog = catalog;
+    this.secrets = secrets;
     this.clock = clock;
     environment = environment(settings, secrets);
     store =
@@ -99,6 +101,11 @@ public final class RepositorySession implements AutoCloseable {
 
   public BackupCatalog catalog() {
     return catalog;
+  }
+
+  /// Verifies what is backed up here, with the same catalog and source of secrets.
+  public VerifiedTransfer verifiedTransfer(List<RepositorySettings> configured) {
+    return new VerifiedTransfer(catalog, configured, secrets, clock);
   }
 
   /// Continues on behalf of another installation, such as one that has just been recovered.

@@ -46,7 +46,8 @@ public record ScrubRun(
     ManagedHost open(HostSettings settings) throws IOException;
   }
 
-  /// The configured repositories, and the others to which the host's volumes were backed up.
+  /// The configured repositories, and the others to which the host's volumes were backed up, or
+  /// from which they were restored.
   public List<RepositorySettings> repositories(List<RepositorySettings> configured)
       throws StorageException {
     return repositories(configured, catalog, host.system().basicInventory());
@@ -58,9 +59,13 @@ public record ScrubRun(
       throws StorageException {
     var byAddress = new LinkedHashMap<String, RepositorySettings>();
     configured.forEach(one -> byAddress.putIfAbsent(one.address(), one));
-    catalog.read().lastBackups().stream()
+    var known = catalog.read();
+    known.lastBackups().stream()
         .filter(last -> inventory.volume(last.volume()).isPresent())
         .forEach(last -> byAddress.computeIfAbsent(last.address(), RepositorySettings::at));
+    inventory.pools().stream()
+        .flatMap(pool -> known.repositoriesRestoredInto(pool.uuid()).stream())
+        .forEach(address -> byAddress.computeIfAbsent(address, RepositorySettings::at));
     return List.copyOf(byAddress.values());
   }
 

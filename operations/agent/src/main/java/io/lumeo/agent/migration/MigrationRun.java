@@ -2,6 +2,7 @@ package io.lumeo.agent.migration;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.backup.VerifiedTransfer;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRequest;
@@ -149,7 +150,7 @@ public record MigrationRun(
             there.freeName(context.name(), snapshot.name()),
             SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, id),
             id);
-    return copyRun().copy(job, context.configuration().state(), progress);
+    return copyRun().copy(job, VerifiedTransfer.of(context), progress);
   }
 
   /// Gives the volume back to its writer if a finish had fenced it, and deletes the snapshots and

@@ -1,5 +1,6 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.backup.RepositoryPlacement;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.configuration.settings.BackupSettings;
@@ -153,6 +154,8 @@ record BackupBacklog(BackupDestination destination) {
     if (snapshot == null || !snapshot.tags().contains(VolumeTags.hold(settings().id()))) {
       return; // another process has backed it up, or an administrator has released it
     }
+    RepositoryPlacement.requireOutside(
+        context.host(), snapshot.pool(), destination.session().address());
     var retention =
         settings()
             .lockFor()

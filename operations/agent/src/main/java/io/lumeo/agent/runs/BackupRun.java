@@ -10,7 +10,6 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.copies.VerifiedSnapshotView;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SnapshotUploader;
 import io.lumeo.copies.backup.VolumeBackup;
@@ -63,17 +62,20 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
           try (var io =
               JobIoMeter.start(
                   snapshot.pool(), "backup", "%s to %s".formatted(name, repository.name()))) {
-            return VerifiedSnapshotView.transfer(
-                io.meter(host.system()),
-                inventory,
-                snapshot,
-                session.catalog().directory(),
-                audit.applier(),
-                source -> {
-                  var uploader = new SnapshotUploader(source, inventory, snapshot, repository);
-                  return upload(
-                      uploader, inventory, snapshot, session, manifest, options, progress);
-                });
+            var configured = configuration.map(Configuration::allRepositories).orElse(List.of());
+            return session
+                .verifiedTransfer(configured)
+                .run(
+                    io.meter(host.system()),
+                    inventory,
+                    snapshot,
+                    session.address(),
+                    audit.applier(),
+                    source -> {
+                      var uploader = new SnapshotUploader(source, inventory, snapshot, repository);
+                      return upload(
+                          uploader, inventory, snapshot, session, manifest, options, progress);
+                    });
           }
         },
         done -> "%s %s".formatted(name, summarize(repository, done)));

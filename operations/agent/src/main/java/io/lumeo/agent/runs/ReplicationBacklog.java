@@ -6,6 +6,7 @@ import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -67,7 +68,7 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
     return new ReplicationBacklog(missing);
   }
 
-  /// The UUIDs of the snapshots that have a complete copy.
+  /// The UUIDs of the snapshots that have a complete and intact copy.
   static Set<String> present(SnapshotCopyTarget there) {
     return completeCopies(there)
         .flatMap(copy -> VolumeTags.copySourceIn(copy.tags()).stream())
@@ -88,6 +89,7 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
         .filter(copy ->
             copy.pool().equals(there.pool().uuid())
                 && copy.readOnly()
+                && VolumeDamage.rangesOf(copy).isEmpty()
                 && VolumeTags.copySourceIn(copy.tags()).isPresent());
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.backup.VerifiedTransfer;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRecorder;
@@ -17,7 +18,6 @@ import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyPreview;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
-import io.lumeo.copies.VerifiedSnapshotView;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
@@ -25,7 +25,6 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.function.Function;
@@ -172,9 +171,10 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   /// Copies a snapshot, or resumes an interrupted copy.
   ///
-  /// @param state the state directory of the source
+  /// @param verified that of the source's installation
   /// @throws StorageException if the copy fails; the next attempt resumes it
-  public SnapshotCopyResult copy(Job job, Path state, ProgressMonitor progress) throws IOException {
+  public SnapshotCopyResult copy(Job job, VerifiedTransfer verified, ProgressMonitor progress)
+      throws IOException {
     return recorded(
         VERB,
         job.from(),
@@ -184,11 +184,11 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
           checkReadable(job);
           try (var source = JobIoMeter.start(job.snapshot().pool(), "copy", job.title());
               var target = JobIoMeter.start(job.to().pool().uuid(), "copy", job.title())) {
-            return VerifiedSnapshotView.transfer(
+            return verified.run(
                 source.meter(job.from().system()),
                 job.inventory(),
                 job.snapshot(),
-                state,
+                job.to().address(),
                 applier(),
                 from ->
                     new SnapshotCopier(from, target.meter(job.to().host().system()), applier())

@@ -4,6 +4,7 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.backup.UnownedCopies;
+import io.lumeo.agent.backup.VerifiedTransfer;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.InterruptedPlanRecovery;
@@ -360,7 +361,7 @@ public final class SnapshotReplicator {
         if (stop != null) {
           throw new Refused(stop);
         }
-        copyRun().copy(job(snapshot, there), context.configuration().state(), new CopyProgress());
+        copyRun().copy(job(snapshot, there), VerifiedTransfer.of(context), new CopyProgress());
         attempts.succeeded(volume);
         return true;
       } catch (StorageException failure) {

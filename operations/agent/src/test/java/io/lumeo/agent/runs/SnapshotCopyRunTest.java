@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.backup.VerifiedTransfer;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -18,6 +20,7 @@ import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
@@ -85,7 +88,7 @@ class SnapshotCopyRunTest {
   }
 
   private SnapshotCopyResult copy(Volume snapshot) throws IOException {
-    return run().copy(job(snapshot), directory, ProgressMonitor.none());
+    return run().copy(job(snapshot), verified(), ProgressMonitor.none());
   }
 
   @Test
@@ -139,7 +142,7 @@ class SnapshotCopyRunTest {
     var job = job(monday);
     assertThat(SnapshotCopyRun.summarize(run().dryRun(job)).text())
         .contains("the copy already exists");
-    var again = run().copy(job, directory, ProgressMonitor.none());
+    var again = run().copy(job, verified(), ProgressMonitor.none());
     assertThat(again.volume()).isEqualTo(first.volume());
     assertThat(SnapshotCopyRun.summarize(job, again))
         .isEqualTo("unchanged: already on backup as vg1/home@alpha.monday");
@@ -152,7 +155,7 @@ class SnapshotCopyRunTest {
     copy(monday);
     var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();
     var home = job(AgentFixture.host(backup), copy, AgentFixture.host(alpha));
-    assertThat(run().copy(home, directory, ProgressMonitor.none()).volume())
+    assertThat(run().copy(home, verified(), ProgressMonitor.none()).volume())
         .isEqualTo(monday.uuid());
     assertThat(copy.tags()).contains("lumeo.from=alpha:vg0/home");
   }
@@ -174,7 +177,7 @@ class SnapshotCopyRunTest {
             return isHalf;
           }
         };
-    assertThatThrownBy(() -> run().copy(job(monday), directory, stopped))
+    assertThatThrownBy(() -> run().copy(job(monday), verified(), stopped))
         .isInstanceOf(StorageException.Cancelled.class)
         .hasMessageContaining("the next attempt resumes");
     assertThat(fixture.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
@@ -189,7 +192,7 @@ class SnapshotCopyRunTest {
     alpha.overwrite(home, new VolumeRange(0, 21 * MIB));
     var large = job(snapshot("large"));
     assertThatThrownBy(() -> run().dryRun(large)).hasMessageContaining("1 MiB more is needed");
-    assertThatThrownBy(() -> run().copy(large, directory, ProgressMonitor.none()))
+    assertThatThrownBy(() -> run().copy(large, verified(), ProgressMonitor.none()))
         .isInstanceOf(StorageException.OutOfSpace.class);
     var monday = snapshot("monday");
     assertThatThrownBy(() -> job(AgentFixture.host(alpha), monday, AgentFixture.host(alpha)))
@@ -201,7 +204,7 @@ class SnapshotCopyRunTest {
     assertThatThrownBy(() -> run().dryRun(throughHelper))
         .hasMessageContaining("cannot read the volumes of backup")
         .hasMessageContaining("run the command as root, or connect by ssh");
-    assertThatThrownBy(() -> run().copy(throughHelper, directory, ProgressMonitor.none()))
+    assertThatThrownBy(() -> run().copy(throughHelper, verified(), ProgressMonitor.none()))
         .isInstanceOf(StorageException.Refused.class);
     assertThat(fixture.results("snapshot.copy"))
         .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);
@@ -225,5 +228,10 @@ class SnapshotCopyRunTest {
     assertThat(slow.freeName("a".repeat(200), "home-20260301T120000Z"))
         .hasSizeLessThan(127)
         .endsWith("a.home-20260301T120000Z");
+  }
+
+  private VerifiedTransfer verified() {
+    return new VerifiedTransfer(
+        new BackupCatalog(directory, _ -> {}), List.of(), fixture.state().secrets(), fixture.time);
   }
 }

@@ -13,10 +13,12 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.copies.SnapshotDamage;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -208,6 +210,27 @@ class SnapshotReplicatorTest {
         .map(Volume::uuid)
         .containsAll(old)
         .hasSizeBetween(old.size() + 2, old.size() + 7);
+  }
+
+  @Test
+  void aCopyThatIsMarkedAsDamagedIsSentAgainOnce() throws Exception {
+    protect();
+    nextDay();
+    copy();
+    var bad = copies().getLast();
+    SnapshotDamage.mark(
+        backup,
+        bad,
+        List.of(new VolumeRange(0, 4096)),
+        (system, change) -> system.apply(system.plan(change), ProgressMonitor.none()));
+
+    copy();
+    copy();
+
+    assertThat(copies())
+        .filteredOn(copy -> !VolumeDamage.returnsWrongData(copy))
+        .singleElement()
+        .matches(copy -> copy.createdAt().equals(bad.createdAt()));
   }
 
   @Test

@@ -94,7 +94,7 @@ public record BackupAccessService(
   /// Like [#withImage], for an action that depends on the selected backup.
   void withBackup(String name, Function<VolumeBackup, ImageAction> actions) throws IOException {
     try (var session = options.open(context, "")) {
-      var backup = BackupService.select(context, session, session.list(), name);
+      var backup = BackupService.selectToRead(context, session, name);
       VolumeRestore.caveats(backup).forEach(context::warn);
       var action = actions.apply(backup);
       var image = BackupImage.open(session.repository(), backup, ProgressMonitor.none());

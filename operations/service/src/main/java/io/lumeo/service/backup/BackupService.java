@@ -107,7 +107,8 @@ public record BackupService(ServiceContext context) {
     return new RepositoryConfigEditor(context).remove(name, reason);
   }
 
-  /// Opens a repository or creates it, even in place of a lost one, and returns its address.
+  /// Opens a repository or creates it, after confirmation in place of a lost one, and returns its
+  /// address.
   ///
   /// @throws StorageException if the store is inaccessible, the password is wrong, or earlier
   ///   backups went to another repository than the one that is there
@@ -115,8 +116,12 @@ public record BackupService(ServiceContext context) {
     try (var session = options.open(context, "")) {
       if (ResticRepository.exists(session.store())) {
         session.catalog().requireExpected(session.store());
+      } else if (session.catalog().read().destinations().containsKey(session.store().name())) {
+        context.confirm(
+            "the repository %s is missing, perhaps because its disk is not mounted; an empty one will take its place"
+                .formatted(session.store().name()));
       }
-      new RepositoryPlacementCheck(context).warnIfInsidePool(session.address(), "");
+      new RepositoryPlacementCheck(context).check(session);
       openOrCreate(context, session);
       if (hasState() && !context.dryRun()) {
         session.trust();
@@ -164,10 +169,6 @@ public record BackupService(ServiceContext context) {
       throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(address));
     try (var session = options.open(context, address.system())) {
-      if (!session.catalog().read().destinations().containsKey(session.store().name())) {
-        // Only once, because the check reads the whole inventory.
-        new RepositoryPlacementCheck(context).warnIfInsidePool(session.address(), address.system());
-      }
       return new ManualBackup(context, session, found)
           .run(retention, context.stateDirectory(address.system()), salvage);
     } finally {
@@ -245,8 +246,12 @@ public record BackupService(ServiceContext context) {
       boolean salvage)
       throws IOException {
     try (var session = options.open(context, "")) {
-      return new VolumeRestore(context, session.repository(), target, salvage)
-          .run(select(context, session, session.list(), name), volume);
+      return new VolumeRestore(context, session.repository(), session.address(), target, salvage)
+          .run(
+              salvage
+                  ? select(context, session, session.list(), name)
+                  : selectToRead(context, session, name),
+              volume);
     }
   }
 
@@ -358,6 +363,32 @@ public record BackupService(ServiceContext context) {
                 "using backup %s; another installation, such as the original or a copy, has backed up that volume too, most recently as %s"
                     .formatted(found.shortId(), other.shortId())));
     return found;
+  }
+
+  /// Like [#select], but `@latest` stands neither for a backup with a [VolumeBackup#defect] nor for
+  /// an older one.
+  static VolumeBackup selectToRead(ServiceContext context, RepositorySession session, String name)
+      throws StorageException {
+    var listing = session.list();
+    var found = select(context, session, listing, name);
+    var defect = found.defect();
+    if (defect.isEmpty() || !name.endsWith("@latest") || name.equals(found.name())) {
+      return found;
+    }
+    var catalog = session.catalog().read();
+    var good =
+        listing.filter(one -> one.history().equals(found.history()) && !catalog.isDamaged(one));
+    throw new StorageException.Damaged(
+        "the latest backup, %s, %s; specify it by name%s"
+            .formatted(
+                found.name(),
+                defect.get(),
+                VolumeBackup.timeline(good.backups())
+                    .newestPlausible(listing.listedAt())
+                    .map(last ->
+                        ", or use the last good one, %s (%s)"
+                            .formatted(last.name(), last.shortId()))
+                    .orElse("")));
   }
 
   /// Whether a backup has a snapshot of the default system, although the catalog does not know it.

@@ -81,7 +81,9 @@ final class MachineRecovery {
     this.session = session;
     this.target = target;
     this.options = options;
-    restore = new VolumeRestore(context, session.repository(), target, options.salvage());
+    restore =
+        new VolumeRestore(
+            context, session.repository(), session.address(), target, options.salvage());
     listing = session.list();
     var tags = new HashSet<String>();
     if (!target.needsPool()) {
@@ -308,6 +310,9 @@ final class MachineRecovery {
       throws IOException {
     var name = volume.name();
     var backup = volume.backup();
+    if (!options.salvage() && !restored.containsKey(name)) {
+      backup.checkExact();
+    }
     var dryRun =
         OperationResult.dryRun(
             target.system(),
@@ -353,9 +358,9 @@ final class MachineRecovery {
               .formatted(
                   describe(backup),
                   HumanFormat.bytes(snapshot.transferredBytes()),
-                  VolumeRestore.describeIntegrity(downloaded.lost()),
+                  VolumeRestore.describeIntegrity(downloaded),
                   SnapshotCopyRun.suffix(snapshot.warnings())),
-          downloaded.lost());
+          downloaded.isExact());
     }
   }
 

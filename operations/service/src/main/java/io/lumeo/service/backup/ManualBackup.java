@@ -1,6 +1,7 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.agent.backup.LastBackupRecorder;
+import io.lumeo.agent.backup.RepositoryPlacement;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.runs.BackupRun;
 import io.lumeo.agent.runs.SnapshotCopyRun;
@@ -34,6 +35,7 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
       throw new StorageException.InvalidArgument(
           "only an S3 bucket supports Object Lock; omit --lock-for");
     }
+    RepositoryPlacement.requireOutside(found.host(), found.snapshot().pool(), session.address());
     session.password();
     if (context.dryRun()) {
       return new BackupService.BackupReport(List.of(dryRun()), null, 0, 0, List.of());

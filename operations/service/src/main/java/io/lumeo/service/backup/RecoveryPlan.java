@@ -204,7 +204,9 @@ record RecoveryPlan(
     volumes.stream()
         .map(PlannedVolume::backup)
         .filter(VolumeBackup::salvaged)
-        .forEach(backup -> lines.add("some data: " + VolumeRestore.describeSalvage(backup)));
+        .forEach(backup ->
+            lines.add(
+                "some data: backup %s %s".formatted(backup.name(), backup.defect().orElseThrow())));
     volumes.stream()
         .map(PlannedVolume::backup)
         .filter(VolumeBackup::hasWrongData)

@@ -58,10 +58,7 @@ record RepositoryConfigEditor(ServiceContext context) {
       if (!ResticRepository.exists(session.store())) {
         session.catalog().requireExpected(session.store()); // its disk may not be mounted
       }
-      var warning =
-          new RepositoryPlacementCheck(context)
-              .warnIfInsidePool(session.address(), "")
-              .map(Message::text);
+      var warning = new RepositoryPlacementCheck(context).check(session).map(Message::text);
       BackupService.openOrCreate(context, session);
       if (!context.dryRun()) {
         session.trust();

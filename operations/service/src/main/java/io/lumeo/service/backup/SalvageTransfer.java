@@ -75,7 +75,7 @@ record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
                 source.system(),
                 source.name(),
                 DamageMark.describe(List.of(range)) + " could not be salvaged",
-                damage))
+                false))
         .toList();
   }
 

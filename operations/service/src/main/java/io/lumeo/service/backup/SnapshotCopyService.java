@@ -1,8 +1,10 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.agent.backup.VerifiedTransfer;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.problem.Message;
@@ -17,7 +19,6 @@ import io.lumeo.service.snapshot.SnapshotOperationResults;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.Timeline;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -84,6 +85,12 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
           new TransferSnapshots(context, found, target.pool().uuid(), run(workspace).applier());
       var source = snapshots.take(results);
       var job = job(source, target, holder, name);
+      var verified =
+          new VerifiedTransfer(
+              catalog,
+              found.configuration().map(Configuration::allRepositories).orElse(List.of()),
+              context.secrets(),
+              context.time());
       try {
         var transfer =
             SalvageTransfer.run(
@@ -91,10 +98,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
                 source,
                 salvage,
                 snapshot ->
-                    transfer(
-                        run(workspace),
-                        job(snapshot, target, holder, name),
-                        context.stateDirectory(snapshot.system())));
+                    transfer(run(workspace), job(snapshot, target, holder, name), verified));
         var copied = transfer.result();
         results.add(source.done(SnapshotCopyRun.summarize(job, copied)));
         results.addAll(transfer.damageResults(source));
@@ -145,8 +149,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     return new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
   }
 
-  private SnapshotCopyResult transfer(SnapshotCopyRun run, SnapshotCopyRun.Job job, Path state)
-      throws IOException {
+  private SnapshotCopyResult transfer(
+      SnapshotCopyRun run, SnapshotCopyRun.Job job, VerifiedTransfer verified) throws IOException {
     var key = job.snapshot().origin() + " " + job.to().pool().uuid();
     if (!running.add(key)) {
       throw new StorageException.Busy(
@@ -155,7 +159,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       context.requester().setAudited(true);
-      return run.copy(job, state, progress);
+      return run.copy(job, verified, progress);
     } finally {
       running.remove(key);
       context.refresh(job.from().name());

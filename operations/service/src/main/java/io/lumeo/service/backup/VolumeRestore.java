@@ -8,6 +8,7 @@ import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SnapshotDownloader;
@@ -18,6 +19,7 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.StorageAddress;
@@ -38,15 +40,22 @@ import org.jspecify.annotations.Nullable;
 
 /// Restores backups from one repository into one pool.
 ///
+/// @param address that of the repository, valid in any working directory
 /// @param salvage whether to leave out damaged data instead of failing
 record VolumeRestore(
     ServiceContext context,
     ResticRepository repository,
+    String address,
     SnapshotCopyDestination destination,
     boolean salvage) {
   /// See [BackupService#restore].
   BackupService.RestoreReport run(VolumeBackup backup, @Nullable String volume) throws IOException {
-    caveats(backup).forEach(context::warn);
+    if (!salvage) {
+      backup.checkExact();
+    }
+    if (context.dryRun()) {
+      caveats(backup).forEach(context::warn);
+    }
     var download = "download up to " + HumanFormat.bytes(backup.dataBytes());
     if (destination.needsPool() && context.dryRun()) {
       return new BackupService.RestoreReport(
@@ -73,8 +82,9 @@ record VolumeRestore(
       var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
       context.requester().setAudited(true);
       var downloaded = download(run, backup, there, _ -> {});
+      caveats(backup).forEach(context::warn); // a failure names the damage itself
       var restored = downloaded.snapshot();
-      results.add(resultOf(host, backup.name(), describe(downloaded), downloaded.lost()));
+      results.add(resultOf(host, backup.name(), describe(downloaded), downloaded.isExact()));
       if (volumeName.isEmpty()) {
         var names = new VolumeNameResolver(there.host().system().basicInventory());
         var path = names.address(names.inventory().volume(restored.volume()).orElseThrow()).path();
@@ -142,24 +152,14 @@ record VolumeRestore(
   /// What the user of a backup must know about its content.
   static List<String> caveats(VolumeBackup backup) {
     var caveats = new ArrayList<String>();
-    if (backup.salvaged()) {
-      caveats.add(describeSalvage(backup));
-    }
+    backup.fault().ifPresent(text -> caveats.add("backup %s %s".formatted(backup.name(), text)));
     if (backup.crashConsistent()) {
       caveats.add(
           "backup %s is only crash-consistent: its volume was not frozen for the snapshot"
               .formatted(backup.name()));
     }
-    var damage = backup.damage();
-    if (damage != null) {
-      caveats.add("backup %s %s".formatted(backup.name(), damage.describe()));
-    }
-    return caveats;
-  }
 
-  static String describeSalvage(VolumeBackup backup) {
-    return "backup %s was salvaged from a damaged pool, and has zeroes or wrong data where that was damaged"
-        .formatted(backup.name());
+    return caveats;
   }
 
   /// Creates the volume with those tags, grants and properties that the target accepts.
@@ -237,6 +237,7 @@ record VolumeRestore(
       SnapshotCopyTarget there,
       Consumer<SnapshotDownloader> setUp)
       throws IOException {
+    var catalog = new BackupCatalog(context.stateDirectory(destination.system()), context::warn);
     var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
     try (var progress = context.progress(ProgressActivity.TRANSFER);
         var io = JobIoMeter.start(there.pool().uuid(), "restore", title)) {
@@ -258,31 +259,34 @@ record VolumeRestore(
                     there.pool(),
                     progress);
             setUp.accept(downloader);
+            if (there.pool().supports(StorageCapability.REPAIR_DATA)) {
+              catalog.recordRestore(there.pool().uuid(), address);
+            }
             var name =
                 there.copyName(
                     backup.volumeUuid(),
                     backup.volume(),
-                    backup.snapshot() + (salvage ? "-salvaged" : ""));
+                    backup.snapshot() + (salvage && !backup.salvaged() ? "-salvaged" : ""));
             return salvage
                 ? downloader.salvage(name, run.applier())
-                : new RestoredSnapshot(downloader.download(name, run.applier()), List.of());
+                : new RestoredSnapshot(downloader.download(name, run.applier()), List.of(), true);
           },
           done -> title + " " + describe(done));
     }
   }
 
-  /// A restore with lost ranges counts as damage.
-  static OperationResult resultOf(
-      String system, String object, String message, List<VolumeRange> lost) {
-    return lost.isEmpty()
+  /// A result that is not exact counts as damage.
+  static OperationResult resultOf(String system, String object, String message, boolean isExact) {
+    return isExact
         ? OperationResult.done(system, object, message)
         : OperationResult.of(
             system, object, new JobActionResult.Failed(new StorageException.Damaged(message)));
   }
 
-  static String describeIntegrity(List<VolumeRange> lost) {
+  static String describeIntegrity(RestoredSnapshot restored) {
+    var lost = restored.lost();
     return lost.isEmpty()
-        ? "all checksums match"
+        ? (restored.isExact() ? "all checksums match" : "some data was lost before the backup")
         : "%s lost in %s"
             .formatted(
                 HumanFormat.bytes(VolumeRange.totalBytes(lost)),
@@ -298,7 +302,7 @@ record VolumeRestore(
                 restored.name(),
                 HumanFormat.bytes(restored.transferredBytes()),
                 restored.base().map(", the rest from snapshot %s"::formatted).orElse(""),
-                describeIntegrity(downloaded.lost()),
+                describeIntegrity(downloaded),
                 SnapshotCopyRun.suffix(restored.warnings()));
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.service.policy;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.backup.LastBackupRecorder;
+import io.lumeo.agent.backup.RepositoryPlacement;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.backup.ScrubRun;
 import io.lumeo.agent.backup.UnownedBackups;
@@ -106,7 +107,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
       ManagedHost host, Optional<Configuration> configuration, Path state, Inventory inventory)
       throws StorageException {
     var catalog = new BackupCatalog(state, context::warn);
-    boolean isLocal = RepositoryPlacementCheck.isLocal(host.settings());
+    boolean isLocal = RepositoryPlacement.isLocal(host.settings());
     var problems = new CopyOnWriteArrayList<Problem>();
     var isStuck = stuckRepositories();
     for (var settings :

@@ -25,6 +25,7 @@ import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.service.config.ConfigurationChecker;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -39,6 +40,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Describes and edits snapshot policies. An edit is activated immediately; its `reason` goes into
@@ -272,7 +276,7 @@ public record PolicyService(ServiceContext context) {
             .policy(id)
             .backups()
             .forEach(one -> retention.put(one.name(), one.retention().describe()));
-        warnings = warnAboutNewRepositories(id, editor.configuration(), after);
+        warnings = checkNewRepositories(id, editor.configuration(), after);
       }
       if (context.dryRun()) {
         return new PolicyEditResult(id, action, details, retention, 0, false, warnings);
@@ -284,15 +288,23 @@ public record PolicyService(ServiceContext context) {
     }
   }
 
-  private List<Message> warnAboutNewRepositories(
+  private List<Message> checkNewRepositories(
       String policy, Configuration before, Configuration after) throws StorageException {
     var known =
         before.policyIds().contains(policy) ? repositoriesOf(policy, before) : List.<String>of();
-    return repositoriesOf(policy, after).stream()
-        .filter(address -> !known.contains(address))
-        .flatMap(
-            address -> new RepositoryPlacementCheck(context).warnIfInsidePool(address, "").stream())
-        .toList();
+    var resolved = ResolvedPolicy.of(after.policy(policy));
+    Function<Inventory, Set<String>> pools =
+        inventory ->
+            resolved.volumes(inventory.system(), inventory).stream()
+                .map(Volume::pool)
+                .collect(Collectors.toSet());
+    var warnings = new ArrayList<Message>();
+    for (var address : repositoriesOf(policy, after)) {
+      if (!known.contains(address)) {
+        new RepositoryPlacementCheck(context).check(address, pools).ifPresent(warnings::add);
+      }
+    }
+    return warnings;
   }
 
   private static List<String> repositoriesOf(String policy, Configuration configuration)

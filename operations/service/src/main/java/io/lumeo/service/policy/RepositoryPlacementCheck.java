@@ -1,92 +1,75 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.agent.backup.RepositoryPlacement;
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.block.StorageException;
 import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.problem.Message;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
-/// Finds a repository that would be lost together with the volumes whose backups it holds.
+/// Checks a new repository against the pools of this machine, before any backup is due.
 public record RepositoryPlacementCheck(ServiceContext context) {
-  /// Warns if a repository, which need not exist yet, is inside one of this machine's pools.
+  /// Checks a repository, which need not exist yet.
   ///
-  /// @param system the only system to check; empty for all on this machine
-  /// @return the warning, if any
-  public Optional<Message> warnIfInsidePool(String address, String system) {
+  /// @param protectedPools returns the UUIDs of those pools of a system that will be backed up
+  ///   there
+  /// @return a warning if it is inside another pool
+  /// @throws StorageException.Refused if it is inside one of them
+  public Optional<Message> check(String address, Function<Inventory, Set<String>> protectedPools)
+      throws StorageException.Refused {
     if (ObjectStores.isBucket(address)) {
       return Optional.empty();
     }
-    var warning =
-        find(Path.of(address), system)
-            .map(place ->
-                Message.of(
-                    "the repository %s is %s, so its backups would be lost with the pool; use another disk or machine",
-                    address, place));
-    warning.map(Message::text).ifPresent(context::warn);
-    return warning;
-  }
-
-  private Optional<Message> find(Path directory, String name) {
     try {
-      var observer = context.observer();
-      for (var system :
-          name.isEmpty() ? observer.defaultScope().checked() : List.of(observer.locate(name))) {
-        if (isLocal(system.configured().setup().settings()) && system.hasInventory()) {
-          var place = container(system.inventory(), directory, _ -> true);
+      for (var system : context.observer().defaultScope().checked()) {
+        if (RepositoryPlacement.isLocal(system.configured().setup().settings())
+            && system.hasInventory()) {
+          var inventory = system.inventory();
+          var place = RepositoryPlacement.container(inventory, Path.of(address), _ -> true);
           if (place.isPresent()) {
-            return place;
+            var message = RepositoryPlacement.describe(address, place.get());
+            if (RepositoryPlacement.container(
+                    inventory, Path.of(address), protectedPools.apply(inventory)::contains)
+                .isPresent()) {
+              throw new StorageException.Refused(message);
+            }
+            context.warn(message.text());
+            return Optional.of(message);
           }
         }
       }
-      return Optional.empty();
+    } catch (StorageException.Refused inside) {
+      throw inside;
     } catch (IOException _) {
-      // A repository must be usable without storage, as in a recovery. The doctor checks again.
-      return Optional.empty();
-    }
-  }
-
-  /// Whether a system's paths and mount points are on this machine.
-  static boolean isLocal(HostSettings system) {
-    return system.location().isDefault() || system.location().mountDirectory().isPresent();
-  }
-
-  /// Describes the part of a local system that contains a directory.
-  ///
-  /// @param isAffected selects the UUIDs of the pools whose mounted volumes count
-  static Optional<Message> container(
-      Inventory inventory, Path directory, Predicate<String> isAffected) throws IOException {
-    var existing = directory.toAbsolutePath();
-    while (!Files.exists(existing)) {
-      existing = Objects.requireNonNull(existing.getParent());
-    }
-    var real = existing.toRealPath();
-    for (var volume : inventory.volumes()) {
-      var mountPoint = volume.fileSystem() == null ? null : volume.fileSystem().mountPoint();
-      if (mountPoint != null
-          && isAffected.test(volume.pool())
-          && contains(Path.of(mountPoint), real)) {
-        return Optional.of(Message.of("on the volume %s", volume.name()));
-      }
-    }
-    for (var pool : inventory.pools()) {
-      if (pool.dataFile() != null
-          && contains(Path.of(pool.dataFile().path()).resolveSibling(""), real)) {
-        return Optional.of(Message.of("in the pool's directory"));
-      }
+      // A repository must be usable without storage, as in a recovery. Each backup checks again.
     }
     return Optional.empty();
   }
 
-  private static boolean contains(Path parent, Path directory) throws IOException {
-    return Files.exists(parent)
-        && directory.startsWith(parent.toRealPath())
-        && Files.getAttribute(parent, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"));
+  /// Checks a repository that no policy uses yet. It is taken to be for the pool that contains it,
+  /// unless it exists already, or the configuration has other systems.
+  public Optional<Message> check(RepositorySession session) throws IOException {
+    boolean isForOnlySystem =
+        !ResticRepository.exists(session.store())
+            && context.findConfiguration("").filter(all -> all.hosts().size() > 1).isEmpty();
+    return check(
+        session.address(),
+        inventory -> {
+          var pools =
+              inventory.pools().stream()
+                  .filter(Pool::isThin)
+                  .map(Pool::uuid)
+                  .collect(Collectors.toSet());
+          return isForOnlySystem && pools.size() == 1 ? pools : Set.of();
+        });
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.service.policy;
 
+import io.lumeo.agent.backup.RepositoryPlacement;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
@@ -79,28 +80,30 @@ record RepositoryRiskCheck(
     } catch (StorageException.NotFound | StorageException.Unavailable | StorageException.Denied _) {
       return List.of(); // a disk may rotate, and a policy reports the failure of its repository
     }
-    if (marks == 0) {
-      return List.of();
-    }
+
     var advice = "Create the backup again from an intact snapshot, or forget it.";
     try {
       session.repository();
-    } catch (StorageException.InvalidArgument | StorageException.Denied _) {
-      return List.of(
-          problem(
-              ProblemCode.BACKUP_DAMAGED,
-              "%s marked as damaged; list the repository to see which"
-                  .formatted(HumanFormat.count(marks, "backup")),
-              advice));
+    } catch (StorageException.InvalidArgument
+        | StorageException.Denied
+        | StorageException.NotFound _) {
+      return marks == 0
+          ? List.of()
+          : List.of(
+              problem(
+                  ProblemCode.BACKUP_DAMAGED,
+                  "%s marked as damaged; list the repository to see which"
+                      .formatted(HumanFormat.count(marks, "backup")),
+                  advice));
     }
     var problems = new ArrayList<Problem>();
     for (var backup : session.list().filter(isReportedElsewhere.negate()).backups()) {
-      var damage = backup.damage();
-      if (damage != null) {
+      var fault = backup.fault();
+      if (fault.isPresent()) {
         problems.add(
             problem(
                 ProblemCode.BACKUP_DAMAGED,
-                "backup %s (%s) %s".formatted(backup.name(), backup.shortId(), damage.describe()),
+                "backup %s (%s) %s".formatted(backup.name(), backup.shortId(), fault.get()),
                 advice));
       }
     }
@@ -156,7 +159,7 @@ record RepositoryRiskCheck(
 
   /// Another pool of the system may be on other disks.
   private Optional<Message> container(Path directory) throws IOException {
-    return RepositoryPlacementCheck.container(
+    return RepositoryPlacement.container(
         inventory,
         directory,
         pool -> isLocal && (inventory.pools().size() == 1 || hasBackups(pool)));

@@ -85,12 +85,17 @@ public record ResolvedSnapshot(
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
   }
 
-  /// Warns if a snapshot is a diverged copy, or its freeze has failed.
+  /// Warns if a snapshot is a diverged or salvaged copy, or its freeze has failed.
   public static void warnIfUnreliable(
       ServiceContext context, VolumeNameResolver names, Volume found) {
     if (found.tags().contains(VolumeTags.DIVERGED)) {
       context.warn(
           "%s is a copy that differs from its source snapshot".formatted(names.address(found)));
+    }
+    if (found.tags().contains(VolumeTags.SALVAGED)) {
+      context.warn(
+          "%s was salvaged, and has zeroes or wrong data where its source was damaged"
+              .formatted(names.address(found)));
     }
     if (found.isSnapshot() && found.tags().contains(VolumeTags.FREEZE_FAILED)) {
       context.warn(

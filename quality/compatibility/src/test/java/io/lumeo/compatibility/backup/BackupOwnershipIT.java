@@ -45,7 +45,8 @@ class BackupOwnershipIT {
     ExternalTool.named("cp").run("-a", rig.pool, copy).expectSuccess();
 
     assertThatThrownBy(() -> rig.runPolicy("p --dir " + copy))
-        .hasMessageContaining("this is a copy");
+        .hasMessageContaining("this is a copy")
+        .hasMessageContaining("trust %s --dir %s", disk.resolve("repository"), copy);
     for (var write : List.of("backup create v usb", "backup forget usb v@latest --yes")) {
       var refused = rig.lumeo(write + " --dir " + copy);
       assertThat(refused.exit()).as("%s", refused).isNotZero();
@@ -68,6 +69,22 @@ class BackupOwnershipIT {
     rig.runPolicy("p --dir " + copy);
     assertThat(rig.backupIds()).hasSize(1).doesNotContainAnyElementsOf(original);
     assertThat(rig.isBackedUp()).isFalse();
+  }
+
+  @Test
+  void aCopyOfThePoolSendsNothingToTheOriginalsTargetUntilItIsTrusted() {
+    var target = disk.resolve("pool");
+    rig.ok("snapshot copy v " + target);
+    var copy = directory.resolve("copy");
+    ExternalTool.named("cp").run("-a", rig.pool, copy).expectSuccess();
+    var command = "snapshot copy v %s --dir %s".formatted(target, copy);
+    var trust = "backup repository trust %s --dir %s".formatted(target, copy);
+
+    assertThat(rig.lumeo(command).stderr()).contains("this is a copy", trust);
+    assertThat(rig.ok("snapshot list -o csv --dir " + target).lines()).hasSize(2);
+
+    rig.ok(trust);
+    rig.ok(command);
   }
 
   @Test

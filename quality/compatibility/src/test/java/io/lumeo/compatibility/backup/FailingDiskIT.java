@@ -13,9 +13,12 @@ import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -87,7 +90,8 @@ class FailingDiskIT {
     rig.ok("snapshot create v@s");
     try (var _ = failing(BAD_SECTOR)) {
       for (var command : List.of("backup create v@s REPO", "snapshot copy v@s " + copies)) {
-        assertThat(rig.lumeo(command).stderr()).contains("--salvage");
+        assertThat(rig.lumeo(command).stderr())
+            .contains("--salvage", "cannot read v@s", "bytes " + MIB);
         assertThat(damaged(command + " --salvage")).contains(BAD_PAGE);
       }
     }
@@ -95,7 +99,21 @@ class FailingDiskIT {
     assertThat(rig.lumeo("backup list REPO").stdout()).contains("salvaged from a damaged snapshot");
     var salvaged = content.clone();
     Arrays.fill(salvaged, MIB, MIB + 4096, (byte) 0);
-    rig.expectBothRestore("s-salvaged", salvaged);
+    assertThat(damaged("backup verify REPO")).contains("was salvaged");
+    var restored = directory.resolve("restored");
+    for (var name : List.of("v@latest", "v@s-salvaged", "--all")) {
+      var refused = rig.lumeo("backup restore REPO %s %s --yes".formatted(name, restored));
+      assertThat(refused.exit()).as("%s", refused).isEqualTo(14);
+      assertThat(refused.stdout() + refused.stderr()).contains("was salvaged");
+    }
+    assertThat(rig.lumeo("backup restore REPO v@s-salvaged " + restored).stderr())
+        .containsOnlyOnce("was salvaged");
+    damaged("backup restore REPO v@latest --salvage " + restored);
+    assertThat(Arrays.mismatch(BackupRig.content(restored, "v"), salvaged)).isEqualTo(-1);
+    assertThat(rig.lumeo("snapshot list --dir " + restored).stdout())
+        .containsPattern("s-salvaged .*salvaged");
+    assertThat(rig.lumeo("snapshot restore %s:v@latest --to again".formatted(copies)).stderr())
+        .contains("was salvaged");
     assertThat(Arrays.mismatch(BackupRig.content(copies, "s-salvaged"), salvaged)).isEqualTo(-1);
     assertThat(rig.isBackedUp()).isFalse();
 
@@ -197,6 +215,12 @@ class FailingDiskIT {
     var moved = directory.resolve("moved");
     try (var _ = failing(BAD_SECTOR);
         var server = LumeoUpProcess.in(rig.pool)) {
+      var refused =
+          rig.lumeo("snapshot copy v %s --dir %s".formatted(directory.resolve("copies"), rig.pool));
+      assertThat(refused.exit()).isEqualTo(14);
+      assertThat(refused.stderr())
+          .contains("bytes " + MIB, "pool scrub --dir " + rig.pool)
+          .doesNotContain("NBD");
       assertThat(damaged("snapshot copy v --salvage " + directory.resolve("copies")))
           .contains(BAD_PAGE);
       assertThat(rig.lumeo("doctor").stdout()).contains("flush errors", "v is damaged");
@@ -207,6 +231,19 @@ class FailingDiskIT {
       server.stop();
     }
     assertThat(Arrays.mismatch(BackupRig.content(moved, "v"), content)).isEqualTo(-1);
+  }
+
+  @Test
+  void aRestoredPoolIsRepairedFromTheRepositoryThatItCameFrom() throws IOException {
+    rig.ok("backup create v REPO");
+    var restored = directory.resolve("restored");
+    rig.ok("backup restore REPO v@latest " + restored);
+    try (var data = FileChannel.open(restored.resolve("pool.data"), StandardOpenOption.WRITE)) {
+      data.write(ByteBuffer.wrap(new byte[6]), 200_000);
+    }
+
+    assertThat(rig.ok("pool scrub --repair --dir " + restored)).contains("v: repaired");
+    assertThat(Arrays.mismatch(BackupRig.content(restored, "v"), content)).isEqualTo(-1);
   }
 
   @Test
@@ -226,7 +263,11 @@ class FailingDiskIT {
   void theDoctorReportsRepositoriesThatWouldNotHelp() throws IOException {
     try (var disk = SmallTmpfs.mount(directory.resolve("small"), 32)) {
       rig.ok("backup init small " + disk.directory().resolve("repository"));
-      rig.ok("backup create v " + rig.pool.resolve("backups"));
+      var link = directory.resolve("link");
+      rig.ok("backup init inside " + link);
+      rig.ok("policy add v --daily --backup inside");
+      Files.createSymbolicLink(link, Files.move(link, rig.pool.resolve("backups")));
+      assertThat(rig.lumeo("policy run v").stdout()).contains("would be lost with the pool");
 
       assertThat(rig.lumeo("doctor -o json").toString())
           .contains("backup-inside-pool", "backup-disk-full");

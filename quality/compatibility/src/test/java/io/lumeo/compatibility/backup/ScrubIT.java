@@ -57,8 +57,8 @@ class ScrubIT {
 
     var refused = rig.lumeo("snapshot copy v " + directory.resolve("second"));
 
-    assertThat(refused.exit()).isNotZero();
-    assertThat(refused.stderr()).contains("does not match its checksum");
+    assertThat(refused.exit()).isEqualTo(14);
+    assertThat(refused.stderr()).contains("cannot read v@", "damaged at bytes 0-4095");
     assertThat(rig.lumeo("pool scrub --repair --dry-run").exit()).isEqualTo(14);
     assertThat(rig.lumeo("doctor").stdout().replaceAll("\\s+", " "))
         .contains("v is damaged at bytes 0-4095", "--repair")

@@ -60,6 +60,7 @@ class LvmBlockChecksumsIT {
         inventory,
         snapshot,
         directory.resolve("state"),
+        _ -> {},
         (_, change) -> guest.apply(change),
         source -> {
           var all = List.of(new VolumeRange(0, DATA_BYTES));

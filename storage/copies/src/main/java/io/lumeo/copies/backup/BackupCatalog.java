@@ -23,7 +23,9 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -82,6 +84,8 @@ public final class BackupCatalog {
   /// @param adoption null if none is pending
   /// @param originalsDestinations the addresses that only the installation from which this one was
   ///   copied may write to; null if it is no such copy
+  /// @param restoredFrom the addresses of the repositories that were restored into each pool, by
+  ///   its UUID; null if there are none
   @RecordBuilder
   public record Contents(
       @Nullable StateFingerprint fingerprint,
@@ -93,7 +97,8 @@ public final class BackupCatalog {
       Map<String, BackupVerification> verifications,
       List<LastBackup> lastBackups,
       @OmitIfNull @Nullable PendingAdoption adoption,
-      @OmitIfNull @Nullable List<String> originalsDestinations)
+      @OmitIfNull @Nullable List<String> originalsDestinations,
+      @OmitIfNull @Nullable Map<String, SortedSet<String>> restoredFrom)
       implements BackupCatalogContentsRecordBuilder.With {
     /// Makes the collections mutable.
     public Contents {
@@ -111,6 +116,12 @@ public final class BackupCatalog {
           .filter(address -> address.startsWith(POOL))
           .map(address -> Path.of(address.substring(POOL.length())))
           .toList();
+    }
+
+    /// The addresses of the repositories whose backups were restored into a pool.
+    public SortedSet<String> repositoriesRestoredInto(String pool) {
+      return new TreeSet<>(
+          restoredFrom == null ? Set.of() : restoredFrom.getOrDefault(pool, new TreeSet<>()));
     }
 
     public PendingAdoption pending() {
@@ -149,11 +160,13 @@ public final class BackupCatalog {
       return owns(backup) || inherited.contains(backup.nonce());
     }
 
-    /// Whether a backup is marked as damaged, or the last verification found it so and could not
-    /// write to its repository.
+    /// Whether a backup is salvaged or marked as damaged, or the last verification found it so and
+    /// could not write to its repository.
     public boolean isDamaged(VolumeBackup backup) {
       var verification = verifications.get(backup.id());
-      return backup.damage() != null || (verification != null && verification.damaged());
+      return backup.damage() != null
+          || backup.salvaged()
+          || (verification != null && verification.damaged());
     }
 
     /// Becomes a new writer, which shares the backups so far with the old one.
@@ -247,6 +260,17 @@ public final class BackupCatalog {
       var ids = new TreeSet<>(contents.destinations.getOrDefault(address, new TreeSet<>()));
       ids.add(id);
       contents.destinations.put(address, ids);
+    });
+  }
+
+  /// Records that a repository has data of a pool, which a repair can use.
+  public void recordRestore(String pool, String address) throws StorageException {
+    updateOrWarn(contents -> {
+      var addresses = contents.repositoriesRestoredInto(pool);
+      addresses.add(address);
+      var all = new TreeMap<>(Objects.requireNonNullElse(contents.restoredFrom, Map.of()));
+      all.put(pool, addresses);
+      return contents.withRestoredFrom(all);
     });
   }
 
@@ -389,6 +413,7 @@ public final class BackupCatalog {
         Map.of(),
         Map.of(),
         List.of(),
+        null,
         null,
         null);
   }

@@ -82,7 +82,9 @@ public final class SnapshotDownloader {
   /// A restored snapshot, and what it lacks.
   ///
   /// @param lost the ranges that could not be restored, which read as zeroes
-  public record RestoredSnapshot(SnapshotCopyResult snapshot, List<VolumeRange> lost) {}
+  /// @param isExact false if anything is lost, even if the ranges are unknown
+  public record RestoredSnapshot(
+      SnapshotCopyResult snapshot, List<VolumeRange> lost, boolean isExact) {}
 
   /// Their known damage, by UUID. It may be unreadable, or look intact in the page cache.
   private final Map<String, List<VolumeRange>> damaged = new HashMap<>();
@@ -135,7 +137,9 @@ public final class SnapshotDownloader {
   /// @throws StorageException.OutOfSpace if it does not fit; thrown before the pool is full
   public SnapshotCopyResult download(String name, SnapshotCopier.ChangeApplier applier)
       throws StorageException {
-    checkNoWrongData();
+    if (!isSalvaging) {
+      backup.checkExact();
+    }
     var damage = backup.hasWrongData() ? List.<String>of() : scrubInstances(applier);
     var result = restore(name, applier);
     return new SnapshotCopyResult(
@@ -145,13 +149,6 @@ public final class SnapshotDownloader {
         result.base(),
         result.unchanged(),
         Stream.concat(damage.stream(), result.warnings().stream()).toList());
-  }
-
-  private void checkNoWrongData() throws Damaged {
-    var damage = backup.damage();
-    if (damage != null && backup.hasWrongData() && !isSalvaging) {
-      throw withSalvageHint(damage.refusal(backup));
-    }
   }
 
   /// Compares the pool's own instances of the snapshot with the backup, and describes their damage.
@@ -211,6 +208,9 @@ public final class SnapshotDownloader {
     if (backup.crashConsistent()) {
       tags.add(VolumeTags.CRASH_CONSISTENT);
     }
+    if (isSalvaging) {
+      tags.add(VolumeTags.SALVAGED);
+    }
     if (isRecovering) {
       tags.add(VolumeTags.RECOVERY_BASE);
     }
@@ -251,10 +251,17 @@ public final class SnapshotDownloader {
     try {
       var restored = download(name, applier);
       var damage = backup.damage();
-      return new RestoredSnapshot(
-          restored,
+      var lost =
           VolumeRange.union(
-              layout.rangesOf(lostSlots), damage == null ? List.of() : damage.ranges()));
+              layout.rangesOf(lostSlots), damage == null ? List.of() : damage.ranges());
+      boolean isExact = lost.isEmpty() && backup.defect().isEmpty();
+      if (isExact && !restored.unchanged()) {
+        applier.applyOrThrow(
+            target,
+            new Change.SetTags(
+                restored.volume(), new TreeSet<>(), new TreeSet<>(List.of(VolumeTags.SALVAGED))));
+      }
+      return new RestoredSnapshot(restored, lost, isExact);
     } finally {
       isSalvaging = false;
     }
@@ -268,7 +275,7 @@ public final class SnapshotDownloader {
   /// @return the bytes downloaded
   public long rehearse(String name, String tag, SnapshotCopier.ChangeApplier applier)
       throws StorageException {
-    checkNoWrongData();
+    backup.checkExact();
     var slots = image.table().dataSlots();
     targetSpace.check(layout.rangesOf(slots));
     // Without the source's UUIDs, no copy or policy takes it for one of the volume's snapshots.

@@ -85,12 +85,12 @@ public record VerificationReport(int verified, long readBytes, List<DamagedObjec
       if (selected.contains(id) || affected.contains(id)) {
         BackupDamage.recordObjects(repository, backup, !affected.contains(id));
       }
-      var mark = backup.damage();
-      if (mark != null && backup.hasWrongData() && selected.contains(id)) {
+      var defect = backup.defect();
+      if (defect.isPresent() && selected.contains(id)) {
         damage.add(
             new DamagedObject(
                 "snapshots/" + id,
-                "a backup in %s %s".formatted(repository.name(), mark.describe()),
+                "a backup in %s %s".formatted(repository.name(), defect.get()),
                 List.of(new AffectedBackup(backup.id(), backup.name()))));
       }
     }

@@ -1,9 +1,11 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticSnapshot;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.Timeline;
@@ -157,6 +159,37 @@ public record VolumeBackup(
   /// Whether it was made from damaged data.
   public boolean hasWrongData() {
     return damage != null && damage.cause() == BackupDamage.Cause.WRONG_DATA;
+  }
+
+  /// Why its content differs from what was written to its volume, to follow its name; empty if
+  /// nothing says so. Its checksums match all the same.
+  public Optional<String> defect() {
+    if (damage != null && hasWrongData()) {
+      return Optional.of(damage.describe());
+    }
+    return salvaged
+        ? Optional.of(
+            "was salvaged from a damaged snapshot, and has zeroes or wrong data where that was damaged")
+        : Optional.empty();
+  }
+
+  /// Its [#defect] or other known damage, to follow its name.
+  public Optional<String> fault() {
+    return defect().or(() -> Optional.ofNullable(damage).map(BackupDamage::describe));
+  }
+
+  /// Checks that it has no [#defect].
+  ///
+  /// @throws StorageException.Damaged if only a salvage may restore it
+  public void checkExact() throws StorageException.Damaged {
+    var defect = defect();
+    if (defect.isPresent()) {
+      throw new StorageException.Damaged(
+          "backup %s %s; --salvage restores the rest".formatted(name(), defect.get()),
+          RemedyAction.VERIFY_BACKUP
+              .of()
+              .withInstruction("find an intact backup with '{command}'"));
+    }
   }
 
   ResticId treeId() {

@@ -44,6 +44,9 @@ class VerifiedTransferTest {
   @TempDir Path state;
   private final BackupFixture it = new BackupFixture((long) UNITS * UNIT_BYTES);
 
+  private VerifiedSnapshotView.EarlierBackups earlier = _ -> {};
+  private int repositoryOpens;
+
   VerifiedTransferTest() throws StorageException {
     it.host.without(StorageCapability.REPAIR_DATA);
   }
@@ -67,6 +70,60 @@ class VerifiedTransferTest {
         .isInstanceOf(Damaged.class);
     assertThat(VolumeDamage.rangesOf(it.host.contents().volume(snapshot.uuid()).orElseThrow()))
         .containsExactly(new VolumeRange(offset, UNIT_BYTES));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  void blockThatOnlyAnOlderReleaseHasBackedUpIsNeverPassedOnAfterItRots(long seed)
+      throws StorageException {
+    var random = new Random(seed);
+    it.write(0, 4 * MIB);
+    var old = it.snapshot("old");
+    var backup = it.backUp(old).backup();
+
+    it.write(5 * MIB, UNIT_BYTES);
+    var snapshot = seed % 2 == 0 ? old : it.snapshot("new");
+    long offset = (long) random.nextInt(64) * UNIT_BYTES;
+    it.host.corruptShared(it.home, offset);
+
+    compareWith(backup, snapshot);
+
+    assertThatThrownBy(() -> sendToNewDestination(snapshot, seed % 3 == 0))
+        .isInstanceOf(Damaged.class)
+        .hasMessageContaining("at bytes " + offset);
+  }
+
+  @Test
+  void earlierBackupIsNotOpenedForBlocksThatAreRecordedOrNew() throws StorageException {
+    it.write(0, 4 * MIB);
+    var old = it.snapshot("old");
+    var backup = it.backUp(old).backup();
+    compareWith(backup, old);
+    sendToNewDestination(old, false);
+
+    it.write(MIB, UNIT_BYTES);
+    var snapshot = it.snapshot("new");
+
+    compareWith(backup, snapshot);
+    sendToNewDestination(snapshot, true);
+
+    assertThat(repositoryOpens).isOne();
+  }
+
+  private void compareWith(VolumeBackup backup, Volume snapshot) {
+    var last =
+        new BackupCatalog.LastBackup(
+            "host", it.home, "old", "/old", "id", backup.id(), backup.takenAt());
+    earlier =
+        new BackupCrossCheck(
+            it.host,
+            snapshot,
+            last,
+            () -> {
+              repositoryOpens++;
+              return it.repository;
+            },
+            APPLIER);
   }
 
   @Test
@@ -165,6 +222,7 @@ class VerifiedTransferTest {
         it.host.contents(),
         snapshot,
         state,
+        earlier,
         APPLIER,
         source ->
             new SnapshotUploader(source, it.host.contents(), snapshot, repository)
@@ -180,6 +238,7 @@ class VerifiedTransferTest {
             it.host.contents(),
             snapshot,
             state,
+            earlier,
             APPLIER,
             source -> new SnapshotCopier(source, target, APPLIER).copy(request, QUIET))
         .volume();

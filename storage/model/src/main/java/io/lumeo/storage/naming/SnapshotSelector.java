@@ -44,7 +44,16 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
       return named.getFirst();
     }
     var cutoff = cutoff(selector);
-    return cutoff.isPresent() ? newestBefore(cutoff.get(), volume, all) : names.snapshot(path);
+    if (cutoff.isEmpty()) {
+      return names.snapshot(path);
+    }
+    var newest = newestBefore(cutoff.get(), volume, all);
+    if (newest.tags().contains(VolumeTags.SALVAGED)) {
+      throw new StorageException.Damaged(
+          "%s is %s, which was salvaged from damaged data; specify that or an older snapshot by name"
+              .formatted(HumanFormat.sanitize(path), names.address(newest).quoted()));
+    }
+    return newest;
   }
 
   /// Whether the text after `@` is a time expression. A snapshot with that name takes precedence.

@@ -548,6 +548,9 @@ public final class VolumeTags {
     if (isEncrypted(tags)) {
       shown.add("encrypted");
     }
+    if (tags.contains(SALVAGED)) {
+      shown.add("salvaged");
+    }
     if (tags.contains(CRASH_CONSISTENT)) {
       shown.add("crash-consistent");
     }

@@ -1,0 +1,79 @@
+package io.lumeo.copies;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.ForwardingRangeChannel;
+import io.lumeo.storage.content.VolumeDamage;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.util.List;
+
+/// A storage system that notices when a read fails, so that a transfer can report the damage that
+/// the pool has found instead of the error of its transport. Thread-safe.
+final class ReadFailureView extends ForwardingStorageSystem {
+  private volatile boolean hasFailed;
+
+  private ReadFailureView(StorageSystem system) {
+    super(system);
+  }
+
+  /// Runs a backup or a copy from a pool that verifies its own reads.
+  ///
+  /// @throws StorageException.Damaged if it stops at a damaged range of the snapshot
+  static <T> T transfer(StorageSystem system, Volume snapshot, Operation<T> transfer)
+      throws StorageException {
+    var view = new ReadFailureView(system);
+    try {
+      return transfer.apply(view);
+    } catch (StorageException.CommandFailed | StorageException.Unavailable failure) {
+      throw view.hasFailed ? view.explain(snapshot, failure) : failure;
+    }
+  }
+
+  @Override
+  public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
+      throws StorageException {
+    var channel = super.open(volume, ranges, writable);
+    return new ForwardingRangeChannel(channel.sizeBytes()) {
+      @Override
+      protected <T> T forward(ChannelCall<T> call) throws StorageException {
+        try {
+          return call.apply(channel);
+        } catch (StorageException failure) {
+          hasFailed = true;
+          throw failure;
+        }
+      }
+
+      @Override
+      public void close() throws StorageException {
+        channel.close();
+      }
+    };
+  }
+
+  private StorageException explain(Volume snapshot, StorageException failure) {
+    try {
+      var inventory = system.basicInventory();
+      var ranges =
+          inventory.volume(snapshot.uuid()).map(VolumeDamage::unreadableIn).orElse(List.of());
+      if (!ranges.isEmpty()) {
+        var damaged =
+            DamageMark.refusal(
+                Message.of("read"),
+                new VolumeNameResolver(inventory).address(snapshot).path(),
+                ranges);
+        damaged.addSuppressed(failure);
+        return damaged;
+      }
+    } catch (StorageException unreachable) {
+      failure.addSuppressed(unreachable);
+    }
+    return failure;
+  }
+}
