@@ -2,6 +2,7 @@ package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.text.ProcessText;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
@@ -11,6 +12,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Optional;
 
 /// The driver of `kind: ceph`: the RBD images of one cluster.
 public final class CephDriver implements StorageDriver {
@@ -70,6 +72,7 @@ public final class CephDriver implements StorageDriver {
       VolumeFileSystemInspector host)
       throws StorageException {
     var settings = CephSettings.of(name, options);
+    rejectOtherConf(settings, ProcessText.variable("CEPH_CONF"));
     return new CephStorageSystem(
         name,
         new CephClient(settings.commands(), settings),
@@ -77,6 +80,18 @@ public final class CephDriver implements StorageDriver {
         state,
         MachineIdentity.local(),
         clock);
+  }
+
+  /// Services and `sudo` lack the variable, so Lumeo does not follow it. Its user would then change
+  /// another cluster than the one that `rbd` shows.
+  static void rejectOtherConf(CephSettings settings, Optional<String> variable)
+      throws StorageException {
+    var other = variable.filter(file -> !file.isEmpty() && !file.equals(DEFAULT_CONF));
+    if (other.isPresent() && settings.client().isEmpty() && settings.conf().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "CEPH_CONF names %s, but this system uses %s; unset the variable, or set the system's 'conf' in the configuration"
+              .formatted(other.get(), DEFAULT_CONF));
+    }
   }
 
   /// Opens a cluster through the given host, ignoring the `client` and `privileges` options.
