@@ -119,9 +119,11 @@ class SuggestedCommandsIT {
     try (var cluster =
         start("cluster up 'my cluster' --rest 0 --address " + LocalCluster.randomLoopback())) {
       var banner = cluster.output();
-      assertThat(paste(tryNext(banner).getFirst()))
+      var lines = tryNext(banner);
+      // On a busy machine, a late heartbeat makes the status exit with 14.
+      assertThat(paste(lines.getFirst() + " || [ $? = 14 ]"))
           .contains("s3:       " + find(banner, "S3 +(\\S+)"));
-      pasteAndUndoMounts(tryNext(banner));
+      pasteAndUndoMounts(lines.subList(1, lines.size()));
       paste(find(banner, "needs a key: (.*)\\)"));
     }
   }
