@@ -32,7 +32,8 @@ class GuestOnClusterIT {
       LibvirtDaemon.allowTraversal(directory.resolve("c/gateway-1"));
       cluster.run("volume", "import", "db", image).expectSuccess();
       var disk = VirtualMachine.diskOf(cluster.run("volume", "export", "db", "--output", "json"));
-      assertThat(libvirt.create("db", disk).expectExit(1).stderr()).contains("no access to 'db'");
+      assertThat(libvirt.create("db", disk).expectExit(1).stderr())
+          .contains("user nobody has no access to");
 
       var granted = cluster.run("volume", "grant", "db", "--user", LibvirtDaemon.QEMU_USER);
       assertThat(granted.expectSuccess().stderr()).isEmpty();

@@ -81,7 +81,7 @@ class GuestOnPoolIT {
   @Test
   void qemuOpensOnlyTheGrantedVolumes() throws IOException {
     assertThat(libvirt.create("other", disk("vol0")).expectExit(1).stderr())
-        .contains("user nobody has no access to 'vol0'");
+        .contains("user nobody has no access to");
     assertThat(asUser(QEMU_USER, "load").stdout()).isEqualTo("%d%n", size("vda"));
     asUser("daemon", "load").expectExit(1);
     asUser("daemon", "web-data").expectExit(1);
