@@ -332,9 +332,11 @@ public final class SnapshotReplicator {
         var volume = VolumeSelection.facts(copy).volume();
         var present = SnapshotTags.selections(copy.tags());
         var wanted = new TreeSet<>(present);
-        if (selected.contains(volume) && confirmed.add(volume)) {
+        boolean isOurs = SnapshotTags.isFrom(context.name(), copy.tags());
+        boolean expires = selected.contains(volume) || (isOurs && expiresAsDeleted(volume));
+        if (expires && confirmed.add(volume)) {
           wanted = new TreeSet<>(Set.of(tag));
-        } else if (!selected.contains(volume) && SnapshotTags.isFrom(context.name(), copy.tags())) {
+        } else if (!expires && isOurs) {
           wanted.clear();
         }
         if (!wanted.equals(present)) {
@@ -344,6 +346,10 @@ public final class SnapshotReplicator {
                   there.host().system(), new Change.SetTags(copy.uuid(), wanted, present));
         }
       }
+    }
+
+    private boolean expiresAsDeleted(String volume) {
+      return policy.retention().deletedVolumes() != null && here.volume(volume).isEmpty();
     }
 
     /// An unreadable snapshot must not block later ones: after some attempts the next is tried.

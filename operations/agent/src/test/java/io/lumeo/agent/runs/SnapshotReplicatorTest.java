@@ -212,6 +212,36 @@ class SnapshotReplicatorTest {
         .hasSizeBetween(old.size() + 2, old.size() + 7);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void copiesOfADeletedVolumeExpireOnlyWithItsSnapshots(boolean expiresDeleted) throws Exception {
+    var byAge =
+        COPIES.replace(
+            "daily: 5, weekly: 0, monthly: 3", "within: 5d, daily: 0, weekly: 0, monthly: 0");
+    configure(POLICY + (expiresDeleted ? "    retention: {deletedVolumes: 30d}\n" : "") + byAge);
+    var pool = source.inventory().volume(home).orElseThrow().pool();
+    source.apply(source.plan(new Change.Rename(home, "unselected")), ProgressMonitor.none());
+    source.apply(
+        source.plan(new Change.CreateVolume(pool, "here", GIB, new TreeSet<>())),
+        ProgressMonitor.none());
+    var volume = source.inventory().volume("vg0/here").orElseThrow().uuid();
+    protect();
+    for (int day = 0; day < 4; day++) {
+      nextDay();
+      copy();
+    }
+    int before = copies().size();
+
+    source.apply(source.plan(new Change.Delete(volume)), ProgressMonitor.none());
+    for (int day = 0; day < 12; day++) {
+      nextDay();
+      copy();
+    }
+
+    assertThat(copies())
+        .matches(left -> expiresDeleted ? left.size() < before : left.size() == before);
+  }
+
   @Test
   void aCopyThatIsMarkedAsDamagedIsSentAgainOnce() throws Exception {
     protect();

@@ -415,7 +415,9 @@ public record MountService(
         && target.volume() != null
         && target.volume().open()
         && !target.volume().readOnly()
-        && !(target.volume().isSnapshot() && target.attachment().source().readOnly())) {
+        && !(target.attachment().source().readOnly()
+            // The server of a holder refuses it only beside a writer.
+            && (target.volume().isSnapshot() || target.attachment().source().claim() != null))) {
       new AttachmentService(context, null)
           .requireNoClient(target.address().system(), target.volume());
     }
