@@ -10,6 +10,7 @@ module io.lumeo.block {
   requires static transitive org.jspecify;
 
   exports io.lumeo.block;
+  exports io.lumeo.block.aio;
   exports io.lumeo.block.holder;
   exports io.lumeo.block.stats;
   exports io.lumeo.block.linux to

@@ -1,5 +1,8 @@
 package io.lumeo.block;
 
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -108,6 +111,21 @@ public interface BlockDevice extends Closeable {
   /// @throws IOException if the range is outside the device or the device has failed
   default boolean tryRead(long offset, MemorySegment target) throws IOException {
     return false;
+  }
+
+  /// Starts a read or write without waiting for its data, for another request or for free space. A
+  /// device may decline any request. The default reads only [what is cached][#tryRead].
+  ///
+  /// @param buffer must not be used until the request completes
+  /// @param queue takes the requests to the disk, and runs the completions
+  default void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    done.complete(
+        IoResult.of(() -> direction == IoQueue.Direction.READ && tryRead(offset, buffer)));
   }
 
   /// Starts to load a range into the cache, without waiting for it, so that several reads overlap.

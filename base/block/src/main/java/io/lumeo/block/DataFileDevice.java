@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 /// A file or block device that holds the data of many volumes. It keeps their writes from piling up
 /// in the page cache, where a flush for one volume would wait for those of all others. Thread-safe.
 ///
-/// Reads use the page cache. The kernel's readahead is off, because neighbors in the file are often
-/// not neighbors in a volume; callers [prefetch][#prefetch] instead. See decision 0048.
+/// Blocking reads use the page cache. The kernel's readahead is off, because neighbors in the file
+/// are often not neighbors in a volume; callers [prefetch][#prefetch] instead. See decision 0048.
 public abstract sealed class DataFileDevice implements BlockDevice
     permits DirectFileDevice, BufferedFileDevice {
   final FileDevice file;

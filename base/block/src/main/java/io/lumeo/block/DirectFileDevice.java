@@ -3,6 +3,9 @@ package io.lumeo.block;
 import static io.lumeo.block.FileDevice.alignDown;
 import static io.lumeo.block.FileDevice.alignUp;
 
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -38,12 +41,47 @@ final class DirectFileDevice extends DataFileDevice {
     checkWritable(offset, source.byteSize());
     long end = offset + source.byteSize();
     try (var _ = lockPages(offset, end)) {
-      if (source.isNative() && (source.address() | offset | end) % PAGE_BYTES == 0) {
+      if (isAligned(offset, source)) {
         file.writeDirect(offset, source);
       } else if (offset < end) {
         writeThroughBounce(offset, source);
       }
     }
+  }
+
+  /// Reads too bypass the page cache here. Only whole pages of an aligned buffer are taken.
+  @Override
+  public void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    long end = offset + buffer.byteSize();
+    if (!isAligned(offset, buffer) || offset < 0 || end > sizeBytes()) {
+      done.complete(IoResult.DECLINED);
+      return;
+    }
+    if (direction == IoQueue.Direction.READ) {
+      file.submitDirect(direction, offset, buffer, queue, done);
+      return;
+    }
+    // For a block device, the kernel does not drop the pages that were cached during such a write.
+    var pages = file.isRegular() ? changes.tryLock(offset, end) : null;
+    if (pages == null) {
+      done.complete(IoResult.DECLINED);
+      return;
+    }
+    IoCompletion.passOn(
+        it -> file.submitDirect(direction, offset, buffer, queue, it),
+        result -> {
+          pages.close();
+          done.complete(result);
+        });
+  }
+
+  private static boolean isAligned(long offset, MemorySegment buffer) {
+    return buffer.isNative() && (buffer.address() | offset | buffer.byteSize()) % PAGE_BYTES == 0;
   }
 
   private void writeThroughBounce(long offset, MemorySegment source) throws IOException {

@@ -1,5 +1,8 @@
 package io.lumeo.block;
 
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.IOException;
@@ -374,6 +377,43 @@ public final class FileDevice implements BlockDevice {
   /// Writes whole pages from an aligned native buffer, past the page cache if the file system can.
   void writeDirect(long offset, MemorySegment pages) throws IOException {
     write(Objects.requireNonNullElse(directHandle(), descriptor), offset, pages);
+  }
+
+  boolean isRegular() {
+    return regular;
+  }
+
+  /// Submits whole pages of an aligned native buffer. Needs [#supportsDirectWrites].
+  void submitDirect(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment pages,
+      IoQueue queue,
+      IoCompletion done) {
+    Objects.requireNonNull(direct)
+        .submit(
+            direction,
+            offset,
+            pages,
+            queue,
+            count -> done.complete(resultOf(direction, offset, pages.byteSize(), count)));
+  }
+
+  private IoResult resultOf(
+      IoQueue.Direction direction, long offset, long lengthBytes, long count) {
+    if (count == lengthBytes) {
+      return IoResult.DONE;
+    }
+    if (count == -Errno.EAGAIN) {
+      return IoResult.DECLINED;
+    }
+    var verb = direction == IoQueue.Direction.READ ? "read" : "write";
+    return IoResult.failed(
+        count < 0
+            ? failure(verb, offset, lengthBytes, count)
+            : new StorageException.Unavailable(
+                "could %s only %d bytes of %s at %d+%d"
+                    .formatted(verb, count, path(), offset, lengthBytes)));
   }
 
   /// Makes reads load only the pages that they ask for.

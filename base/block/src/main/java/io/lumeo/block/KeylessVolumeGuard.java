@@ -49,6 +49,11 @@ public final class KeylessVolumeGuard {
     this.query = query;
   }
 
+  /// Returns whether a check has found that the volume takes any write. Does not block.
+  public boolean acceptsAll() {
+    return acceptsAll;
+  }
+
   /// Checks a write before it is applied.
   ///
   /// @throws StorageException.Denied if the volume has no key, and the write is not of a header

@@ -1,5 +1,6 @@
 package io.lumeo.block;
 
+import io.lumeo.block.aio.IoQueue;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.block.linux.PageCacheIdentity;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /// A file descriptor that is safe to close while other threads use it.
@@ -209,6 +211,25 @@ class NativeFileHandle {
       return begin() ? LinuxSyscalls.pwrite(fd, source, offset) : -Errno.EBADF;
     } finally {
       end();
+    }
+  }
+
+  /// Keeps the descriptor pinned until the request completes.
+  void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment pages,
+      IoQueue queue,
+      LongConsumer done) {
+    LongConsumer unpin =
+        count -> {
+          end();
+          done.accept(count);
+        };
+    if (begin()) {
+      queue.submit(direction, fd, offset, pages, unpin);
+    } else {
+      unpin.accept(-Errno.EBADF);
     }
   }
 

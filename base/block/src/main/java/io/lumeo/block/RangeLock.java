@@ -3,6 +3,7 @@ package io.lumeo.block;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Locks ranges of a device exclusively. Overlapping ranges are granted in the order of their
 /// requests, and the others at once. Thread-safe, but not reentrant.
@@ -19,7 +20,7 @@ public final class RangeLock {
     var earlier = new ArrayList<Guard>();
     synchronized (guards) {
       for (var other : guards) {
-        if (other.start < end && start < other.end) {
+        if (other.overlaps(start, end)) {
           earlier.add(other);
         }
       }
@@ -36,7 +37,21 @@ public final class RangeLock {
     }
   }
 
-  /// A locked range.
+  /// Locks `[start, end)`, or returns null if an earlier request overlaps it.
+  public @Nullable Guard tryLock(long start, long end) {
+    synchronized (guards) {
+      for (var other : guards) {
+        if (other.overlaps(start, end)) {
+          return null;
+        }
+      }
+      var guard = new Guard(start, end);
+      guards.add(guard);
+      return guard;
+    }
+  }
+
+  /// A locked range. Any thread may release it.
   public final class Guard implements AutoCloseable {
     private final long start;
     private final long end;
@@ -45,6 +60,10 @@ public final class RangeLock {
     private Guard(long start, long end) {
       this.start = start;
       this.end = end;
+    }
+
+    private boolean overlaps(long otherStart, long otherEnd) {
+      return start < otherEnd && otherStart < end;
     }
 
     /// Releases the range.

@@ -126,12 +126,17 @@ final class MappingLog {
     return position + 1;
   }
 
+  /// Whether the changes before `end` survive this process.
+  boolean isSafe(long end) {
+    return safe >= end;
+  }
+
   /// Makes the changes before `end` survive this process. Returns false if that takes a commit.
   boolean write(long end) throws IOException {
-    if (safe < end) {
+    if (!isSafe(end)) {
       writeAll();
     }
-    return safe >= end;
+    return isSafe(end);
   }
 
   private synchronized void writeAll() throws IOException {

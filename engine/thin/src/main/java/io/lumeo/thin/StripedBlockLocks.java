@@ -6,8 +6,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Striped locks that keep mappings stable during I/O. Each open device has a [Window] of its own,
 /// over which its virtual blocks are spread.
@@ -92,6 +94,9 @@ final class StripedBlockLocks {
     private final int key;
     private final StampedLock[] locks = new StampedLock[WINDOW];
 
+    /// The callers that are locking all stripes. Asynchronous requests would never let go of them.
+    private final AtomicInteger pausing = new AtomicInteger();
+
     /// Guarded by [#windows].
     private int users;
 
@@ -119,6 +124,20 @@ final class StripedBlockLocks {
       return guard;
     }
 
+    /// Like [#lockRange] in shared mode, but returns null instead of waiting.
+    @Nullable RangeGuard tryLockShared(long begin, long end) {
+      var guard = new RangeGuard((int) (end - begin));
+      for (int i = 0; i < guard.stripes.length; i++) {
+        guard.stripes[i] = of(begin + i);
+        guard.stamps[i] = pausing.get() > 0 ? 0 : guard.stripes[i].tryReadLock();
+        if (guard.stamps[i] == 0) {
+          guard.unlockFirst(i);
+          return null;
+        }
+      }
+      return guard;
+    }
+
     void release() {
       synchronized (windows) {
         if (--users == 0) {
@@ -128,7 +147,7 @@ final class StripedBlockLocks {
     }
   }
 
-  /// The locked stripes of a range.
+  /// The locked stripes of a range. Any thread may release them.
   static final class RangeGuard implements AutoCloseable {
     private final StampedLock[] stripes;
     private final long[] stamps;
@@ -140,7 +159,11 @@ final class StripedBlockLocks {
 
     @Override
     public void close() {
-      for (int i = 0; i < stripes.length; i++) {
+      unlockFirst(stripes.length);
+    }
+
+    private void unlockFirst(int count) {
+      for (int i = 0; i < count; i++) {
         stripes[i].unlock(stamps[i]);
       }
     }
@@ -155,12 +178,14 @@ final class StripedBlockLocks {
       this.held = new ArrayList<>(windows.size() * WINDOW);
       this.afterwards = afterwards;
       for (var window : windows) {
+        window.pausing.incrementAndGet();
         for (int i = 0; i < WINDOW; i++) {
           if (isWanted.test(i)) {
             window.locks[i].asWriteLock().lock();
             held.add(window.locks[i]);
           }
         }
+        window.pausing.decrementAndGet();
       }
     }
 

@@ -5,6 +5,8 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
 import io.lumeo.thin.blocks.BlockBufferPool;
 import io.lumeo.thin.blocks.BlockGeometry;
 import io.lumeo.thin.checksum.VerifiedDisk;
@@ -46,6 +48,7 @@ public final class ThinDevice implements BlockDevice {
   private final BlockDevice data;
   private final DataBlockInitializer content;
   private final ThinDeviceReader reader;
+  private final ThinDeviceSubmitter submitter;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private final boolean wasReverted;
@@ -69,6 +72,7 @@ public final class ThinDevice implements BlockDevice {
     this.wasReverted = state.isReverted;
     this.content = new DataBlockInitializer(pool, state);
     this.reader = new ThinDeviceReader(pool, state, this);
+    this.submitter = new ThinDeviceSubmitter(pool, state, this, reader);
   }
 
   boolean belongsTo(ThinPool other) {
@@ -112,6 +116,16 @@ public final class ThinDevice implements BlockDevice {
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
     return reader.tryRead(offset, target);
+  }
+
+  @Override
+  public void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    submitter.submit(direction, offset, buffer, queue, done);
   }
 
   // Writing
@@ -168,6 +182,21 @@ public final class ThinDevice implements BlockDevice {
   @Override
   public boolean hasBlockingWrites() {
     return data.hasBlockingWrites() || (survivesRestarts && !pool.isLogging());
+  }
+
+  /// Returns whether an overwrite may complete without [#completeChange].
+  boolean areMappingsPreserved() {
+    return !survivesRestarts || pool.areMappingsPreserved(state);
+  }
+
+  /// Returns whether a mapped block is unshared, and then checks that it is not free for others.
+  boolean isOverwritable(PoolMetadata metadata, long virtualBlock, long mapping)
+      throws IOException {
+    if (metadata.isShared(state, virtualBlock, mapping)) {
+      return false;
+    }
+    pool.requireAllocated(metadata, BlockMapping.dataBlock(mapping));
+    return true;
   }
 
   private void completeChange() throws IOException {

@@ -1,9 +1,10 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.aio.IoQueue;
 import io.lumeo.thin.blocks.BlockGeometry;
+import io.lumeo.thin.blocks.MappedRun;
 import io.lumeo.thin.checksum.VerifiedDisk;
-import io.lumeo.thin.disk.IoScheduler;
 import io.lumeo.thin.disk.ReadaheadTracker;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.ThinDeviceState;
@@ -11,12 +12,19 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// The read path of a [ThinDevice]. Adjacent data blocks are read with one request, and the others
 /// are prefetched first, so that the disk works on all of them at once. Thread-safe.
 final class ThinDeviceReader {
   /// The kernel may split a longer read into requests that it issues one after another.
   private static final long SINGLE_REQUEST_BYTES = 128 << 10;
+
+  /// Several reads of this length keep a disk busy without readahead.
+  private static final long BULK_BYTES = 256 << 10;
+
+  /// After so many bulk reads without another request in flight, the client sends one at a time.
+  private static final int LONE_READS = 4;
 
   private final ThinPool pool;
   private final ThinDeviceState state;
@@ -25,32 +33,7 @@ final class ThinDeviceReader {
   private final BlockGeometry grid;
   private final BlockDevice data;
   private final ReadaheadTracker readahead = new ReadaheadTracker();
-
-  /// The bytes `[offset, end)` of the device, which are contiguous on the data device.
-  ///
-  /// @param dataOffset [BlockMapping#HOLE] if they are unmapped
-  /// @param isStale whether a crash may have left their checksums wrong
-  private record Run(long offset, long end, long dataOffset, boolean isStale) {
-    boolean isHole() {
-      return dataOffset == BlockMapping.HOLE;
-    }
-
-    boolean isFollowedBy(Run next) {
-      return end == next.offset
-          && isHole() == next.isHole()
-          && isStale == next.isStale
-          && (isHole() || dataOffset + end - offset == next.dataOffset);
-    }
-
-    void appendTo(List<Run> runs) {
-      if (!runs.isEmpty() && runs.getLast().isFollowedBy(this)) {
-        var previous = runs.removeLast();
-        runs.add(new Run(previous.offset, end, previous.dataOffset, isStale));
-      } else {
-        runs.add(this);
-      }
-    }
-  }
+  private final AtomicInteger loneReads = new AtomicInteger();
 
   ThinDeviceReader(ThinPool pool, ThinDeviceState state, ThinDevice device) {
     this.pool = pool;
@@ -73,8 +56,8 @@ final class ThinDeviceReader {
 
   private void readBatch(long offset, MemorySegment target, boolean cached) throws IOException {
     long end = offset + target.byteSize();
-    var permit = pool.admit(state, IoScheduler.Direction.READ, target.byteSize());
-    List<Run> runs;
+    var permit = pool.admit(state, IoQueue.Direction.READ, target.byteSize());
+    List<MappedRun> runs;
     BlockDevice origin;
     try (permit;
         var _ = device.stripes.lockRange(grid.block(offset), grid.endBlock(end), false)) {
@@ -88,24 +71,20 @@ final class ThinDeviceReader {
       }
       for (var run : runs) {
         if (!run.isHole()) {
-          readRun(run, target.asSlice(run.offset - offset, run.end - run.offset), cached);
+          readRun(run, run.partOf(target, offset), cached);
         }
       }
     }
     for (var run : runs) {
       if (run.isHole()) {
-        pool.origins.readHole(
-            state.id,
-            origin,
-            run.offset,
-            target.asSlice(run.offset - offset, run.end - run.offset));
+        pool.origins.readHole(state.id, origin, run.offset(), run.partOf(target, offset));
       }
     }
   }
 
-  private List<Run> lookUp(long offset, long end) throws IOException {
+  private List<MappedRun> lookUp(long offset, long end) throws IOException {
     var metadata = device.requireMetadata();
-    var runs = new ArrayList<Run>(1);
+    var runs = new ArrayList<MappedRun>(1);
     for (long at = offset; at < end; ) {
       long length = grid.lengthInFirstBlock(at, end - at);
       long mapping = metadata.lookup(state, grid.block(at));
@@ -114,14 +93,14 @@ final class ThinDeviceReader {
           mapping != BlockMapping.HOLE
               && !device.isSnapshot
               && pool.checksums().mayBeStale(metadata, state, grid.block(at), mapping);
-      new Run(at, at + length, dataOffset, isStale).appendTo(runs);
+      new MappedRun(at, at + length, dataOffset, isStale).appendTo(runs);
       at += length;
     }
     return runs;
   }
 
   /// Readahead bypasses the scheduler, so it is only for a disk that nobody else needs.
-  private void prefetch(List<Run> runs, long offset, long lengthBytes) {
+  private void prefetch(List<MappedRun> runs, long offset, long lengthBytes) {
     if (!pool.isScheduled()) {
       return;
     }
@@ -134,7 +113,7 @@ final class ThinDeviceReader {
 
   /// Needs no stripes: if a mapping changes, a useless block is cached.
   private void readAhead(ReadaheadTracker.Window window) {
-    var runs = new ArrayList<Run>();
+    var runs = new ArrayList<MappedRun>();
     long blockBytes = pool.dataBlockBytes();
     try {
       device.mappings(
@@ -143,7 +122,7 @@ final class ThinDeviceReader {
           (offset, dataOffset) -> {
             long from = Math.max(offset, window.start());
             long to = Math.min(offset + blockBytes, window.end());
-            new Run(from, to, dataOffset + from - offset, false).appendTo(runs);
+            new MappedRun(from, to, dataOffset + from - offset, false).appendTo(runs);
             return true;
           });
     } catch (IOException _) {
@@ -152,29 +131,58 @@ final class ThinDeviceReader {
     prefetch(runs);
   }
 
-  private void prefetch(List<Run> runs) {
+  private void prefetch(List<MappedRun> runs) {
     for (var run : runs) {
       if (!run.isHole()) {
-        data.prefetch(run.dataOffset, run.end - run.offset);
+        data.prefetch(run.dataOffset(), run.end() - run.offset());
       }
     }
   }
 
-  private void readRun(Run run, MemorySegment target, boolean cached) throws IOException {
-    var disk = run.isStale && data instanceof VerifiedDisk verified ? verified.unverified() : data;
+  private void readRun(MappedRun run, MemorySegment target, boolean cached) throws IOException {
+    var disk =
+        run.isStale() && data instanceof VerifiedDisk verified ? verified.unverified() : data;
     try {
       if (cached) {
-        disk.read(run.dataOffset, target);
+        disk.read(run.dataOffset(), target);
       } else {
-        disk.readUncached(run.dataOffset, target);
+        disk.readUncached(run.dataOffset(), target);
       }
     } catch (IOException e) {
-      long firstBlock = grid.block(run.offset);
-      for (long block = firstBlock; block < grid.endBlock(run.end); block++) {
-        pool.onFailedIo(block, grid.block(run.dataOffset) + block - firstBlock);
+      long firstBlock = grid.block(run.offset());
+      for (long block = firstBlock; block < grid.endBlock(run.end()); block++) {
+        pool.onFailedIo(block, grid.block(run.dataOffset()) + block - firstBlock);
       }
       throw e;
     }
+  }
+
+  /// Returns whether an asynchronous read should go through the page cache. That is worth its cost
+  /// for the blocks that a clone has inherited, which other clones read too, and for a stream of
+  /// small or serial reads, which needs readahead.
+  ///
+  /// @param mapping of its first block
+  boolean usesCache(long offset, long lengthBytes, long mapping) {
+    boolean isInherited =
+        mapping != BlockMapping.HOLE && BlockMapping.time(mapping) < state.creationTime;
+    boolean isBulk = lengthBytes >= BULK_BYTES;
+    if (isInherited && !(isBulk && device.isSnapshot)) {
+      return true;
+    }
+    if (isBulk && !isSerial()) {
+      return false;
+    }
+    if (readahead.isInStream(offset)) {
+      return true;
+    }
+    var _ = readahead.onRead(offset, lengthBytes); // it may begin a stream
+    return false;
+  }
+
+  private boolean isSerial() {
+    boolean isLone = pool.isIdle(state);
+    return loneReads.updateAndGet(count -> isLone ? Math.min(count + 1, LONE_READS) : 0)
+        == LONE_READS;
   }
 
   /// Reads only what is cached. A miss makes the kernel load the range, so this must not pass reads

@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.aio.IoQueue;
 import io.lumeo.thin.DataBlockAllocator.Reservation;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.blocks.BlockGeometry;
@@ -162,7 +163,7 @@ final class ThinDeviceWrite {
   }
 
   private IoScheduler.Permit admit(long batchEnd) {
-    return pool.admit(state, IoScheduler.Direction.WRITE, batchEnd - position);
+    return pool.admit(state, IoQueue.Direction.WRITE, batchEnd - position);
   }
 
   /// Needs the stripes only in shared mode. Returns false, with no effect, unless all blocks are
@@ -244,10 +245,8 @@ final class ThinDeviceWrite {
     for (long at = position; at < batchEnd; at = pieces.getLast().end) {
       long block = grid.block(at);
       long mapping = metadata.lookup(state, block);
-      boolean needsBlock = mapping == BlockMapping.HOLE || metadata.isShared(state, block, mapping);
-      if (!needsBlock) {
-        pool.requireAllocated(metadata, BlockMapping.dataBlock(mapping));
-      }
+      boolean needsBlock =
+          mapping == BlockMapping.HOLE || !device.isOverwritable(metadata, block, mapping);
       pieces.add(
           new Piece(at, at + grid.lengthInFirstBlock(at, batchEnd - at), mapping, needsBlock));
     }

@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoQueue;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.thin.DataBlockAllocator.Reservation;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
@@ -174,10 +175,32 @@ public final class ThinPool implements Closeable {
   }
 
   /// Waits until a device may use the disk for one request.
-  IoScheduler.Permit admit(ThinDeviceState device, IoScheduler.Direction direction, long bytes) {
+  IoScheduler.Permit admit(ThinDeviceState device, IoQueue.Direction direction, long bytes) {
     return scheduler == null
         ? IoScheduler.Permit.NONE
         : scheduler.acquire(device.id, direction, bytes);
+  }
+
+  /// Runs an action with a permit: at once, or later on the queue.
+  void admit(
+      ThinDeviceState device,
+      IoQueue.Direction direction,
+      long bytes,
+      IoQueue queue,
+      Consumer<IoScheduler.Permit> action) {
+    if (scheduler == null) {
+      action.accept(IoScheduler.Permit.NONE);
+    } else {
+      scheduler.acquire(device.id, direction, bytes, queue, action);
+    }
+  }
+
+  boolean areMappingsPreserved(ThinDeviceState device) {
+    return state.log.isSafe(device.logPosition);
+  }
+
+  boolean isIdle(ThinDeviceState device) {
+    return scheduler == null || scheduler.isIdle(device.id);
   }
 
   boolean isScheduled() {
@@ -200,7 +223,7 @@ public final class ThinPool implements Closeable {
     }
     scheduler.recordActivity(job);
     return scheduler.isContended()
-        ? scheduler.acquire(job, IoScheduler.Direction.READ, bytes)
+        ? scheduler.acquire(job, IoQueue.Direction.READ, bytes)
         : IoScheduler.Permit.NONE;
   }
 

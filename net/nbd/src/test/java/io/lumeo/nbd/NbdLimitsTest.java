@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.aio.NativeBufferPool;
 import io.lumeo.nbd.RawNbdClient.SimpleReply;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
-import io.lumeo.nbd.server.NativeBufferPool;
 import io.lumeo.nbd.server.NbdServer;
-import io.lumeo.nbd.server.NbdServerContext;
 import io.lumeo.nbd.server.NbdServerFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -25,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -163,7 +163,7 @@ class NbdLimitsTest {
       for (int i = 0; i < 10; i++) {
         client.write(0, i, 0, (byte) 1);
       }
-      device.awaitWaiting(3); // two handed off, and the reader itself is blocked
+      device.awaitWaiting(2);
       device.release(10);
       for (int i = 0; i < 10; i++) {
         assertThat(client.simpleReply().error()).isZero();
@@ -171,9 +171,8 @@ class NbdLimitsTest {
     }
   }
 
-  /// The reader is blocked in a write, and there is no buffer for a handoff.
   @Test
-  void repliesAreSentWhenMemoryIsTooShortForAnotherReader() throws Exception {
+  void repliesAreSentWhileAWriteWithoutMemoryWaits() throws Exception {
     var device = new GatedDevice(new MemoryDevice(NbdServerFixture.SIZE));
     int all = NativeBufferPool.sizeBytes(MIB);
     var limits = PATIENT.withPayloadBytes(MIB).withInFlight(100, all, all);
@@ -228,7 +227,8 @@ class NbdLimitsTest {
       assertThat(other.simpleReply()).isEqualTo(new SimpleReply(0, 5));
 
       assertThat(server.server.statistics().bytesInFlight()).isEqualTo(budget);
-      assertThat(server.server.statistics().bufferBytes()).isEqualTo(budget + 4 * 2 * large());
+      assertThat(server.server.statistics().bufferBytes())
+          .isLessThanOrEqualTo(budget + NativeBufferPool.sizeBytes(MIB / 2));
       for (var client : greedy) {
         client.close();
       }
@@ -288,9 +288,8 @@ class NbdLimitsTest {
       var waiting = new ArrayList<RawNbdClient>();
       for (int i = 0; i < 3; i++) {
         waiting.add(server.simple());
-        // Just too large for a connection's buffer: the third's unread remainder fits in any
-        // socket.
-        waiting.getLast().write(0, i, 0, new byte[(int) large() + 1]);
+        // The third is streamed, and its unread remainder fits in any socket.
+        waiting.getLast().write(0, i, 0, new byte[MIB / 2 + 8192]);
         device.awaitWaiting(1);
       }
 
@@ -369,7 +368,8 @@ class NbdLimitsTest {
       // Five connections have their own buffers, which requests without memory use.
       server.await(statistics ->
           statistics.bytesInFlight() == (long) fitting * held
-              && statistics.bufferBytes() == 5 * 2 * large() + (long) fitting * held);
+              && statistics.bufferBytes() >= (long) fitting * held
+              && statistics.bufferBytes() <= (long) fitting * held + 5 * (MIB / 2));
       device.release(20);
       for (var client : clients) {
         for (int i = 0; i < 4; i++) {
@@ -383,34 +383,31 @@ class NbdLimitsTest {
   }
 
   @Test
-  void excessConnectionsWorkWithSmallBuffers() throws Exception {
-    long firstOnes = NbdServerContext.LARGE_STREAMS_BYTES / (2 * large());
-    try (var server = NbdServerFixture.of(new MemoryDevice(4 * MIB))) {
+  void connectionsTakeNoThreadAndNoBufferOfTheirOwn() throws Exception {
+    var used = ConcurrentHashMap.<Thread>newKeySet();
+    var device =
+        new ForwardingDevice(new MemoryDevice(4 * MIB)) {
+          @Override
+          public boolean tryRead(long offset, MemorySegment into) throws IOException {
+            used.add(Thread.currentThread());
+            return super.tryRead(offset, into);
+          }
+        };
+    try (var server = NbdServerFixture.of(device)) {
       var clients = new ArrayList<RawNbdClient>();
-      for (int i = 0; i <= firstOnes; i++) {
+      for (int i = 0; i < 200; i++) {
         clients.add(server.simple());
-        assertServed(clients.getLast()); // so it has its buffers
+        clients.getLast().request(NbdCommand.READ, 0, 1, 0, 4096);
+        assertThat(clients.getLast().simpleReply()).isEqualTo(new SimpleReply(0, 1));
+        clients.getLast().receive(4096);
       }
-      long small = NativeBufferPool.sizeBytes(NbdServerContext.SMALL_STREAM_BYTES);
-      assertThat(server.server.statistics().bufferBytes())
-          .isEqualTo(firstOnes * 2 * large() + 2 * small);
-      for (int length : new int[] {512, 65536, 70_000, MIB}) {
-        var last = clients.getLast();
-        last.request(NbdCommand.WRITE.type(), 0, 1, 0, length, new byte[length]);
-        assertThat(last.simpleReply()).isEqualTo(new SimpleReply(0, 1));
-        last.request(NbdCommand.READ, 0, 2, 0, length);
-        assertThat(last.simpleReply()).isEqualTo(new SimpleReply(0, 2));
-        last.receive(length);
-      }
+      server.await(statistics -> statistics.bufferBytes() == 0);
+      // A loop also changes its thread if that is preempted.
+      assertThat(used).isNotEmpty().hasSizeLessThan(50);
       for (var client : clients) {
         client.close();
       }
-      server.await(statistics -> statistics.bufferBytes() == 0);
     }
-  }
-
-  private static long large() {
-    return NativeBufferPool.sizeBytes(NbdServerContext.LARGE_STREAM_BYTES);
   }
 
   @Test

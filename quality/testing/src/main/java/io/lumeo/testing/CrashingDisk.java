@@ -5,6 +5,9 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -72,6 +75,7 @@ public final class CrashingDisk implements BlockDevice {
   private volatile long sizeBytes;
   private DiskFault fault = DiskFault.NONE;
   private boolean closed;
+  private volatile boolean isAsynchronous;
 
   /// An empty disk with a power supply of its own, which never fails.
   public CrashingDisk(long sizeBytes) {
@@ -152,6 +156,11 @@ public final class CrashingDisk implements BlockDevice {
     this.fault = fault;
   }
 
+  /// Makes it take [submitted][#submit] requests, as a file with direct I/O does.
+  public void enableAsynchronousIo() {
+    isAsynchronous = true;
+  }
+
   /// Returns the number of unflushed writes, discards and zeroings.
   public synchronized int unflushedCount() {
     return unflushed.size();
@@ -183,6 +192,37 @@ public final class CrashingDisk implements BlockDevice {
     }
     read(offset, target);
     return true;
+  }
+
+  @Override
+  public boolean hasBlockingWrites() {
+    return isAsynchronous;
+  }
+
+  /// Transfers the data in one task of the queue and completes in another, so a queue that shuffles
+  /// its tasks reorders both.
+  @Override
+  public void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    if (!isAsynchronous) {
+      BlockDevice.super.submit(direction, offset, buffer, queue, done);
+      return;
+    }
+    queue.execute(() -> {
+      var result =
+          IoResult.of(() -> {
+            switch (direction) {
+              case READ -> read(offset, buffer);
+              case WRITE -> write(offset, buffer);
+            }
+            return true;
+          });
+      queue.execute(() -> done.complete(result));
+    });
   }
 
   @Override

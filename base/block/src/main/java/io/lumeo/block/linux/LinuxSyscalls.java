@@ -82,7 +82,7 @@ public final class LinuxSyscalls {
       MemoryLayout.structLayout(ADDRESS.withName("base"), JAVA_LONG.withName("length"));
 
   private static final Linker LINKER = Linker.nativeLinker();
-  private static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
+  static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
   private static final long ERRNO =
       CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
@@ -408,7 +408,7 @@ public final class LinuxSyscalls {
     return LINKER.downcallHandle(find(name), descriptor, Linker.Option.captureCallState("errno"));
   }
 
-  private static long orErrno(long result, MemorySegment state) {
+  static long orErrno(long result, MemorySegment state) {
     return result >= 0 ? result : -state.get(JAVA_INT, ERRNO);
   }
 

@@ -1,5 +1,6 @@
 package io.lumeo.block.stats;
 
+import io.lumeo.block.aio.IoCompletion;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
@@ -23,8 +24,8 @@ public final class IoRecorder {
   private final Histogram flushes = new Histogram();
   private final LongAdder throttledNanos = new LongAdder();
 
-  /// When the request that each thread works on began. A request that blocks always has a thread.
-  private final Map<Thread, Long> pending = new ConcurrentHashMap<>();
+  /// When each request in flight began.
+  private final Map<Object, Long> pending = new ConcurrentHashMap<>();
 
   /// A blocking request.
   @FunctionalInterface
@@ -47,12 +48,12 @@ public final class IoRecorder {
   public void measure(IoOperation operation, long bytes, Request request) throws IOException {
     long startNanos = clock.getAsLong();
     long doneBytes = 0;
-    markPending(startNanos);
+    markPending(Thread.currentThread(), startNanos);
     try {
       request.run();
       doneBytes = bytes;
     } finally {
-      clearPending();
+      clearPending(Thread.currentThread());
       record(operation, doneBytes, startNanos);
     }
   }
@@ -68,15 +69,29 @@ public final class IoRecorder {
     histogram.add(bytes, Math.max(0, clock.getAsLong() - startNanos));
   }
 
-  /// Notes that the calling thread works on a request that began at this time, until its next call
-  /// of this method or of [#clearPending].
-  public void markPending(long startNanos) {
-    pending.put(Thread.currentThread(), startNanos);
+  /// Notes that a request, which is compared with `equals`, has been in flight since this time.
+  public void markPending(Object request, long startNanos) {
+    pending.put(request, startNanos);
   }
 
-  /// Notes that the calling thread works on no request.
-  public void clearPending() {
-    pending.remove(Thread.currentThread());
+  /// Notes that a request has ended.
+  public void clearPending(Object request) {
+    pending.remove(request);
+  }
+
+  /// Notes the start of an asynchronous request, and returns the completion that records it unless
+  /// it is declined.
+  public IoCompletion begin(IoOperation operation, long bytes, IoCompletion done) {
+    long startNanos = clock.getAsLong();
+    var request = new Object();
+    markPending(request, startNanos);
+    return result -> {
+      clearPending(request);
+      if (!result.isDeclined()) {
+        record(operation, result.isDone() ? bytes : 0, startNanos);
+      }
+      done.complete(result);
+    };
   }
 
   /// Records a wait for an I/O limit.

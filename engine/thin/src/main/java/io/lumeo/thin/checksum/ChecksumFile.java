@@ -7,6 +7,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoResult;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
@@ -281,6 +282,12 @@ public final class ChecksumFile {
 
   private static long offset(String field) {
     return HEADER.byteOffset(groupElement(field));
+  }
+
+  /// Returns whether a [#read] would find its sector in the page cache, or need not read it.
+  boolean isCached(long number) {
+    return (number + 1) * SECTOR_BYTES > device.sizeBytes()
+        || IoResult.of(() -> device.tryRead(number * SECTOR_BYTES, newSector())).isDone();
   }
 
   private static MemorySegment newSector() {

@@ -99,6 +99,18 @@ final class ChecksumTable {
     return checksums;
   }
 
+  /// Returns whether these checksums can be read or replaced without waiting for the disk.
+  boolean isCached(long offset, long lengthBytes) {
+    long last = sectorOf((offset + lengthBytes - 1) / PAGE_BYTES);
+    for (long number = sectorOf(offset / PAGE_BYTES); number <= last; number++) {
+      var present = slotOf(number).sector; // without the lock: a wrong answer only costs time
+      if ((present == null || present.number != number) && !file.isCached(number)) {
+        return false;
+      }
+    }
+    return unwritten.isEmpty();
+  }
+
   /// Replaces checksums. They are durable after the next [#sync].
   void set(long offset, int[] checksums) throws StorageException {
     access(

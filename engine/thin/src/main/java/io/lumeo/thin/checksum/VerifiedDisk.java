@@ -13,6 +13,9 @@ import io.lumeo.block.PageChecksums;
 import io.lumeo.block.RangeLock;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
 import io.lumeo.thin.disk.CorruptDataException;
 import io.lumeo.thin.disk.DiskErrorLog;
 import io.lumeo.thin.disk.PoolDisk;
@@ -91,6 +94,62 @@ public final class VerifiedDisk implements BlockDevice {
     return stored != null
         && disk.tryRead(offset, target)
         && !mismatch(stored, PoolChecksums.of(target));
+  }
+
+  /// Takes whole pages whose checksums are cached. A read that does not match is declined, because
+  /// only a second one decides.
+  @Override
+  public void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    if (!PageChecksums.isAligned(offset, buffer) || !table.isCached(offset, buffer.byteSize())) {
+      done.complete(IoResult.DECLINED);
+    } else if (direction == IoQueue.Direction.WRITE) {
+      submitWrite(offset, buffer, queue, done);
+    } else {
+      disk.submit(
+          direction,
+          offset,
+          buffer,
+          queue,
+          result ->
+              done.complete(result.isDone() ? IoResult.of(() -> matches(offset, buffer)) : result));
+    }
+  }
+
+  private void submitWrite(long offset, MemorySegment pages, IoQueue queue, IoCompletion done) {
+    long end = offset + pages.byteSize();
+    var written = PoolChecksums.of(pages);
+    var guard = pageLocks.tryLock(offset, end);
+    if (guard == null || !checksums.intents.tryBeginWrite(offset, end)) {
+      if (guard != null) {
+        guard.close();
+      }
+      done.complete(IoResult.DECLINED);
+      return;
+    }
+    IoCompletion.passOn(
+        it -> disk.submit(IoQueue.Direction.WRITE, offset, pages, queue, it),
+        result -> {
+          var stored = IoResult.of(() -> endWrite(offset, written, guard, result));
+          done.complete(stored.isDone() ? result : stored);
+        });
+  }
+
+  private boolean endWrite(long offset, int[] written, RangeLock.Guard guard, IoResult result)
+      throws StorageException {
+    try (guard) {
+      if (!result.isDeclined()) {
+        table.set(offset, result.isDone() ? written : new int[written.length]);
+      }
+      return true;
+    } finally {
+      checksums.intents.endWrite(offset, offset + (long) written.length * PAGE_BYTES);
+      changeListener.run();
+    }
   }
 
   /// Writes the data, and then replaces its checksums.

@@ -73,6 +73,16 @@ final class WriteIntentBitmap {
     }
   }
 
+  /// Like [#beginWrite], but returns false, with no effect, unless the marks are durable already.
+  synchronized boolean tryBeginWrite(long begin, long end) {
+    for (long region = firstRegion(begin); region < endRegion(end); region++) {
+      if (!durable.get(bitOf(region))) {
+        return false;
+      }
+    }
+    return enter(begin, end);
+  }
+
   synchronized void endWrite(long begin, long end) {
     for (long region = firstRegion(begin); region < endRegion(end); region++) {
       var entered = regionOf(bitOf(region));

@@ -1,11 +1,13 @@
 package io.lumeo.thin.disk;
 
+import io.lumeo.block.aio.IoQueue.Direction;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.locks.Condition;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -70,13 +72,7 @@ public final class IoScheduler {
   private long lastRequestNanos;
   private long contendedUntilNanos;
 
-  /// What a request does.
-  public enum Direction {
-    READ,
-    WRITE
-  }
-
-  /// The right to use the disk for one request. Confined to the thread that acquired it.
+  /// The right to use the disk for one request. For one thread at a time.
   public interface Permit extends AutoCloseable {
     /// A permit that belongs to no scheduler.
     Permit NONE = () -> {};
@@ -84,6 +80,9 @@ public final class IoScheduler {
     /// Marks the start of the transfer, after any wait for locks. The time from here to [#release]
     /// counts as the disk's latency.
     default void beginTransfer() {}
+
+    /// Undoes [#beginTransfer] for a request that says nothing about the disk's latency.
+    default void cancelTransfer() {}
 
     /// Lets the client's next request start. Idempotent.
     void release();
@@ -104,20 +103,41 @@ public final class IoScheduler {
   /// Waits, uninterruptibly, until the client may start a request. The caller must hold no lock
   /// that another request of the client needs.
   public Permit acquire(Object client, Direction direction, long lengthBytes) {
+    var request = new Request(client, direction, lengthBytes);
     lock.lock();
     try {
-      observe(client);
-      var request = new Request(client, direction, lengthBytes);
-      var queue = queues.computeIfAbsent(client, _ -> new ClientQueue());
-      if (queue.waiting.isEmpty() && fits(queue, request)) {
-        start(queue, request);
-      } else {
-        await(queue, request);
+      if (!startOrQueue(request)) {
+        var turn = lock.newCondition();
+        request.onTurn = turn::signal;
+        while (!request.isInFlight) {
+          turn.awaitUninterruptibly();
+        }
       }
       return request;
     } finally {
       lock.unlock();
     }
+  }
+
+  /// Runs an action as soon as the client may start a request: at once, or later on `executor`,
+  /// which must not block.
+  public void acquire(
+      Object client,
+      Direction direction,
+      long lengthBytes,
+      Executor executor,
+      Consumer<Permit> action) {
+    var request = new Request(client, direction, lengthBytes);
+    lock.lock();
+    try {
+      if (!startOrQueue(request)) {
+        request.onTurn = () -> executor.execute(() -> action.accept(request));
+        return;
+      }
+    } finally {
+      lock.unlock();
+    }
+    action.accept(request);
   }
 
   /// Records that a client uses the disk without a permit, as a flush does.
@@ -135,6 +155,16 @@ public final class IoScheduler {
     lock.lock();
     try {
       return isContended(clock.getAsLong());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Returns whether the client has no request in flight.
+  public boolean isIdle(Object client) {
+    lock.lock();
+    try {
+      return !queues.containsKey(client);
     } finally {
       lock.unlock();
     }
@@ -189,19 +219,20 @@ public final class IoScheduler {
     largeRequests += request.isLarge() ? 1 : 0;
     request.isInFlight = true;
     request.isUnqueued = extraRequests == 0 && largeRequests == 0;
-    if (request.turn != null) {
-      request.turn.signal();
-    }
+    request.onTurn.run();
   }
 
-  private void await(ClientQueue queue, Request request) {
-    var turn = lock.newCondition();
-    request.turn = turn;
+  /// Returns whether the request has started.
+  private boolean startOrQueue(Request request) {
+    observe(request.client);
+    var queue = queues.computeIfAbsent(request.client, _ -> new ClientQueue());
+    if (queue.waiting.isEmpty() && fits(queue, request)) {
+      start(queue, request);
+      return true;
+    }
     queue.waiting.add(request);
     countWaiting(queue, request, 1);
-    while (!request.isInFlight) {
-      turn.awaitUninterruptibly();
-    }
+    return false;
   }
 
   private void countWaiting(ClientQueue queue, Request request, int change) {
@@ -275,7 +306,7 @@ public final class IoScheduler {
     private final Object client;
     private final Direction direction;
     private final long lengthBytes;
-    private @Nullable Condition turn;
+    private Runnable onTurn = () -> {};
     private boolean isInFlight;
 
     /// Whether only small requests were in flight when it started, and no more than any limit
@@ -303,6 +334,11 @@ public final class IoScheduler {
     public void beginTransfer() {
       isTransferring = true;
       transferNanos = clock.getAsLong();
+    }
+
+    @Override
+    public void cancelTransfer() {
+      isTransferring = false;
     }
 
     @Override

@@ -6,6 +6,9 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.IoOperation;
 import io.lumeo.block.stats.IoRecorder;
@@ -36,6 +39,9 @@ public final class PoolDisk implements BlockDevice {
       Stream.generate(StampedLock::new).limit(GATES + 1).toList();
 
   private volatile BlockDevice device;
+
+  /// Keeps asynchronous requests from holding the gates without a break.
+  private volatile boolean isReplacing;
 
   private interface DeviceCall<T> {
     T on(BlockDevice device) throws IOException;
@@ -134,6 +140,36 @@ public final class PoolDisk implements BlockDevice {
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     return !isBad(offset, target.byteSize())
         && call(Operation.READ, offset, target.byteSize(), disk -> disk.tryRead(offset, target));
+  }
+
+  /// Declines known bad ranges. A failure is only counted; the blocking call finds its range.
+  @Override
+  public void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    var gate = gateOfThread();
+    long stamp = isReplacing || isBad(offset, buffer.byteSize()) ? 0 : gate.tryReadLock();
+    if (stamp == 0) {
+      done.complete(IoResult.DECLINED);
+      return;
+    }
+    boolean isRead = direction == IoQueue.Direction.READ;
+    IoCompletion finish =
+        result -> {
+          gate.unlockRead(stamp);
+          var cause = result.failure();
+          if (cause != null && !(cause instanceof StorageException)) {
+            errors.record(isRead ? Operation.READ : Operation.WRITE, cause, null);
+          }
+          done.complete(result);
+        };
+    var operation = isRead ? IoOperation.READ : IoOperation.WRITE;
+    IoCompletion.passOn(
+        it -> device.submit(direction, offset, buffer, queue, it),
+        io.begin(operation, buffer.byteSize(), finish));
   }
 
   @Override
@@ -250,7 +286,9 @@ public final class PoolDisk implements BlockDevice {
   /// Returns when no operation uses the previous device.
   void replace(BlockDevice next) {
     device = next;
+    isReplacing = true;
     gates.forEach(gate -> gate.unlockWrite(gate.writeLock()));
+    isReplacing = false;
   }
 
   void recordUncopied(long begin, long end, IOException failure) {
@@ -351,15 +389,16 @@ public final class PoolDisk implements BlockDevice {
   }
 
   private <T> T callUnrecorded(Operation operation, DeviceCall<T> call) throws IOException {
-    var gate =
-        operation == Operation.FLUSH
-            ? gates.getLast()
-            : gates.get((int) (Thread.currentThread().threadId() % GATES));
+    var gate = operation == Operation.FLUSH ? gates.getLast() : gateOfThread();
     long stamp = gate.readLock();
     try {
       return call.on(device);
     } finally {
       gate.unlockRead(stamp);
     }
+  }
+
+  private StampedLock gateOfThread() {
+    return gates.get((int) (Thread.currentThread().threadId() % GATES));
   }
 }

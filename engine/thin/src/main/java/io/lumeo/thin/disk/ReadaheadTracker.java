@@ -41,6 +41,18 @@ public final class ReadaheadTracker {
     return false;
   }
 
+  /// Returns whether a read continues a stream, or lies in what was loaded for one. Takes no lock.
+  public boolean isInStream(long offset) {
+    for (int slot = 0; slot < STREAMS; slot++) {
+      var window = windows.get(slot);
+      // The previous window is at most as long.
+      if (window != null && offset <= window.end && offset >= 2 * window.start - window.end) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /// Records a read, and returns the range to load, which may extend beyond the volume.
   public synchronized Optional<Window> onRead(long offset, long lengthBytes) {
     long end = offset + lengthBytes;

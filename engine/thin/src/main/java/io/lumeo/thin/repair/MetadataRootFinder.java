@@ -5,7 +5,6 @@ import io.lumeo.persistentdata.BTreeNodeReader;
 import io.lumeo.persistentdata.BTreeNodeView;
 import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.thin.DataHoleMap;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.PoolShutdownRecord;
 import io.lumeo.thin.ThinDeviceDetails;

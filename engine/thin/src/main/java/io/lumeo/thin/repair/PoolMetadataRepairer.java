@@ -5,7 +5,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTreeLoader;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.DataHoleMap;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.PoolShutdownRecord;
 import io.lumeo.thin.ThinDeviceDetails;

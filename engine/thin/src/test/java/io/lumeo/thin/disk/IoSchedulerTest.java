@@ -2,8 +2,8 @@ package io.lumeo.thin.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.IoQueue.Direction;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.disk.IoScheduler.Direction;
 import io.lumeo.thin.disk.IoScheduler.Permit;
 import java.util.ArrayDeque;
 import java.util.Comparator;

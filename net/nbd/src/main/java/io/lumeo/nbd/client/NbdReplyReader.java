@@ -4,13 +4,13 @@ import static io.lumeo.nbd.protocol.NbdProtocol.U16;
 import static io.lumeo.nbd.protocol.NbdProtocol.U32;
 import static io.lumeo.nbd.protocol.NbdProtocol.U64;
 
+import io.lumeo.block.aio.NativeBuffer;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
 import io.lumeo.nbd.protocol.NbdSimpleReplyLayout;
-import io.lumeo.nbd.server.NativeBuffer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;

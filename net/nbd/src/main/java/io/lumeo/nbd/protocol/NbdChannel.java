@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
-/// The byte stream of an NBD connection: a blocking socket, encrypted after [#startTls].
+/// The byte stream of an NBD connection: a socket, encrypted after [#startTls].
 ///
 /// One thread may read while another writes, and any thread may close it. Nothing is read ahead
 /// before [#startTls], so plaintext can never be taken for authenticated data.
@@ -16,7 +16,7 @@ public final class NbdChannel implements Closeable {
   private final SocketChannel socket;
   private @Nullable TlsStream tls;
 
-  /// Wraps a connected socket in blocking mode.
+  /// Wraps a connected socket. It must be in blocking mode for the TLS handshake.
   public NbdChannel(SocketChannel socket) {
     this.socket = socket;
   }
@@ -34,20 +34,30 @@ public final class NbdChannel implements Closeable {
     tls = TlsStream.handshake(socket, engine, tasks);
   }
 
-  /// Reads at least one byte and returns the count, or -1 at the end of the stream.
+  /// Reads some bytes and returns the count, or -1 at the end of the stream. Only a non-blocking
+  /// socket returns 0, and it fills `target` unless it has no more.
   public int read(ByteBuffer target) throws IOException {
     return tls == null ? socket.read(target) : tls.read(target);
   }
 
   /// Writes some of the remaining bytes. The last buffer must not be empty.
-  public void write(ByteBuffer... sources) throws IOException {
+  ///
+  /// @return false if a non-blocking socket is full; [#flush] must then succeed before the next
+  public boolean write(ByteBuffer... sources) throws IOException {
     if (tls != null) {
-      tls.write(sources);
-    } else if (sources.length == 1) {
+      return tls.write(sources);
+    }
+    if (sources.length == 1) {
       socket.write(sources[0]);
     } else {
       socket.write(sources);
     }
+    return !sources[sources.length - 1].hasRemaining();
+  }
+
+  /// Writes what TLS has taken and the socket has not, and returns whether nothing is left.
+  public boolean flush() throws IOException {
+    return tls == null || tls.flush();
   }
 
   /// Tells a TLS peer that the stream is complete. It counts as a write, and may block like one.

@@ -11,7 +11,7 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 
-/// Connects an [SSLEngine] to a blocking socket, for one reader and one writer.
+/// Connects an [SSLEngine] to a socket, for one reader and one writer.
 ///
 /// Unlike `SSLSocket`, it moves several records per system call, and its reader never waits for a
 /// blocked writer. Records are on the heap, because the JDK's AES-GCM intrinsics work on arrays.
@@ -44,7 +44,8 @@ final class TlsStream {
   /// The rest of a decrypted record that did not fit the reader's buffer, ready to be read.
   private final ByteBuffer plaintext = ByteBuffer.allocate(RECORD_BYTES).flip();
 
-  private ByteBuffer outbound = ByteBuffer.allocate(2 * RECORD_BYTES);
+  /// Encrypted records, ready to be sent.
+  private ByteBuffer outbound = ByteBuffer.allocate(2 * RECORD_BYTES).flip();
 
   /// The reader's answers to key updates, which the next write sends first. Its monitor is held
   /// while wrapping, so that records leave in the order of their sequence numbers.
@@ -81,7 +82,7 @@ final class TlsStream {
         case NEED_TASK -> tasks.execute(engine.getDelegatedTask());
         case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
           var status = unwrapToPlaintext();
-          if (status == Status.CLOSED || (status == Status.BUFFER_UNDERFLOW && !receive())) {
+          if (status == Status.CLOSED || (status == Status.BUFFER_UNDERFLOW && receive() < 0)) {
             throw new EOFException("the peer disconnected during the TLS handshake");
           }
         }
@@ -93,7 +94,7 @@ final class TlsStream {
     throw new ClosedChannelException();
   }
 
-  /// Decrypts all received records that fit, and blocks only if there is none. A missing
+  /// Decrypts all received records that fit, and reads the socket only if there is none. A missing
   /// `close_notify` is not an error, because every NBD message has a length.
   int read(ByteBuffer target) throws IOException {
     int start = target.position();
@@ -109,18 +110,20 @@ final class TlsStream {
         if (target.position() > start) {
           break;
         }
-        if (engine.isInboundDone() || !receive()) {
-          return -1;
+        int count = engine.isInboundDone() ? -1 : receive();
+        if (count <= 0) {
+          return count;
         }
       }
     }
     return target.position() - start;
   }
 
-  /// Encrypts and sends up to [#BATCH_BYTES].
-  void write(ByteBuffer... sources) throws IOException {
+  /// Encrypts and sends up to [#BATCH_BYTES], and returns whether the socket has taken it all.
+  boolean write(ByteBuffer... sources) throws IOException {
     var last = sources[sources.length - 1];
-    if (last.remaining() > RECORD_BYTES && outbound.capacity() < BATCH_BYTES) {
+    if ((last.remaining() > RECORD_BYTES || sources.length > 2)
+        && outbound.capacity() < BATCH_BYTES) {
       outbound = ByteBuffer.allocate(BATCH_BYTES);
     }
     synchronized (control) {
@@ -133,9 +136,16 @@ final class TlsStream {
       } while (last.hasRemaining() && outbound.remaining() >= RECORD_BYTES);
     }
     outbound.flip();
+    return flush();
+  }
+
+  boolean flush() throws IOException {
     while (outbound.hasRemaining()) {
-      socket.write(outbound);
+      if (socket.write(outbound) == 0) {
+        return false;
+      }
     }
+    return true;
   }
 
   void closeOutbound() throws IOException {
@@ -172,8 +182,8 @@ final class TlsStream {
     return status;
   }
 
-  /// Returns false at the end of the stream.
-  private boolean receive() throws IOException {
+  /// Returns the byte count, or -1 at the end of the stream.
+  private int receive() throws IOException {
     if (inbound.remaining() >= RECORD_BYTES) {
       throw oversizedRecord();
     }
@@ -181,7 +191,7 @@ final class TlsStream {
     inbound = grows ? ByteBuffer.allocate(BATCH_BYTES).put(inbound) : inbound.compact();
     int count = socket.read(inbound);
     inbound.flip();
-    return count >= 0;
+    return count;
   }
 
   private static SSLException oversizedRecord() {

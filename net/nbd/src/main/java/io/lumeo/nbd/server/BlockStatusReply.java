@@ -12,8 +12,7 @@ import java.util.Arrays;
 /// The reply to BLOCK_STATUS for one metadata context. Adjacent extents with equal flags are
 /// merged.
 final class BlockStatusReply {
-  /// Keeps a reply within a connection's smallest reply buffer. A reply may cover less than the
-  /// requested range.
+  /// Keeps a reply within 64 KiB. A reply may cover less than the requested range.
   static final int MAX_DESCRIPTORS = 1 << 13;
 
   private static final int DESCRIPTOR_BYTES = 2 * Integer.BYTES;

@@ -1,27 +1,24 @@
 package io.lumeo.nbd.server;
 
 /// Decides which large reads check for holes first. Unsuccessful searches back off exponentially,
-/// so the cost vanishes on fully allocated devices. Not thread-safe.
+/// so the cost vanishes on fully allocated devices. Thread-safe.
 final class HoleSearchBackoff {
   private static final int MAX_BACKOFF = 255;
 
   private int backoff;
   private int remaining;
 
-  /// Returns whether to search now. The search counts as unsuccessful until [#onHoleFound] is
-  /// called.
-  boolean isDue() {
-    if (remaining > 0) {
-      remaining--;
-      return false;
+  /// Returns whether to search now.
+  synchronized boolean isDue() {
+    if (remaining == 0) {
+      return true;
     }
-    backoff = Math.min(MAX_BACKOFF, 2 * backoff + 1);
-    remaining = backoff;
-    return true;
+    remaining--;
+    return false;
   }
 
-  void onHoleFound() {
-    backoff = 0;
-    remaining = 0;
+  synchronized void record(boolean hasFoundHoles) {
+    backoff = hasFoundHoles ? 0 : Math.min(MAX_BACKOFF, 2 * backoff + 1);
+    remaining = backoff;
   }
 }

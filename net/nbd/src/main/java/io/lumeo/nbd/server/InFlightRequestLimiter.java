@@ -1,11 +1,13 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.nbd.protocol.NbdCommand;
 import java.time.Duration;
 
 /// Limits a connection's in-flight requests and their buffer memory, both per connection and
 /// against the server-wide budget. Thread-safe.
 ///
-/// A request waits only for requests of its own connection. Write buffers also count against a
+/// A request waits only for requests of its own connection. If others have all the memory, one
+/// request at a time is [streamed][NbdRequest#isStreamed]. Write buffers also count against a
 /// smaller payload budget: they may be held indefinitely while a pool is full, and must not starve
 /// reads.
 final class InFlightRequestLimiter {
@@ -13,95 +15,73 @@ final class InFlightRequestLimiter {
   private final long maxBytes;
   private final RequestMemoryBudget budget;
   private final RequestMemoryBudget payloads;
+  private final Runnable onRelease;
+
   private int requests;
   private long bytes;
+  private long payloadBytes;
+  private boolean isStreaming;
+  private boolean isWatched;
 
-  /// @param budget the server-wide memory budget
-  /// @param payloads the part of it available for write payloads
-  InFlightRequestLimiter(
-      int maxRequests, long maxBytes, RequestMemoryBudget budget, RequestMemoryBudget payloads) {
-    this.maxRequests = maxRequests;
-    this.maxBytes = maxBytes;
-    this.budget = budget;
-    this.payloads = payloads;
+  /// @param onRelease called when a request ends after [#tryAdmit] or [#isEmpty] returned false
+  InFlightRequestLimiter(NbdServerContext resources, Runnable onRelease) {
+    var limits = resources.limits();
+    this.maxRequests = limits.requestsPerConnection();
+    this.maxBytes = Math.max(limits.bytesPerConnection(), NbdServerContext.largestBuffer(limits));
+    this.budget = resources.budget();
+    this.payloads = resources.payloads();
+    this.onRelease = onRelease;
+  }
+
+  /// Admits a request, unless it has to wait for an earlier one.
+  synchronized boolean tryAdmit(NbdRequest request) {
+    long needed = request.bufferBytes();
+    boolean isWrite = request.command == NbdCommand.WRITE;
+    if (requests < maxRequests && bytes + needed <= maxBytes) {
+      if (tryTake(needed, isWrite)) {
+        count(1, needed, isWrite);
+        return true;
+      }
+      if (!isStreaming && (isWrite ? payloadBytes : bytes - payloadBytes) == 0) {
+        request.isStreamed = true;
+        isStreaming = true;
+        requests++;
+        return true;
+      }
+    }
+    isWatched = true;
+    return false;
+  }
+
+  void release(NbdRequest request) {
+    long held = request.isStreamed ? 0 : request.bufferBytes();
+    boolean isWrite = request.command == NbdCommand.WRITE;
+    budget.release(held);
+    if (isWrite) {
+      payloads.release(held);
+    }
+    boolean wasWatched;
+    synchronized (this) {
+      count(-1, -held, isWrite);
+      isStreaming &= !request.isStreamed;
+      wasWatched = isWatched;
+      isWatched = false;
+      if (requests == 0) {
+        notifyAll();
+      }
+    }
+    if (wasWatched) {
+      onRelease.run();
+    }
   }
 
   synchronized boolean isEmpty() {
+    isWatched |= requests > 0;
     return requests == 0;
   }
 
-  /// Admits a request that holds `lengthBytes`, if the limits allow it now.
-  synchronized boolean tryAcquire(long lengthBytes) {
-    if (!fits(lengthBytes) || !budget.tryAcquire(lengthBytes)) {
-      return false;
-    }
-    count(lengthBytes);
-    return true;
-  }
-
-  /// Admits a request that holds `lengthBytes`, waiting for this connection's limits. Returns
-  /// false, with no effect, if the server-wide budget is exhausted.
-  synchronized boolean acquire(long lengthBytes) throws InterruptedException {
-    while (!fits(lengthBytes)) {
-      wait();
-    }
-    return tryAcquire(lengthBytes);
-  }
-
-  /// Admits a request without a buffer, waiting for this connection's limits.
-  void acquire() throws InterruptedException {
-    boolean acquired = acquire(0);
-    assert acquired : "a request for zero bytes was unexpectedly denied";
-  }
-
-  void release(long lengthBytes) {
-    budget.release(lengthBytes);
-    synchronized (this) {
-      requests--;
-      bytes -= lengthBytes;
-      notifyAll();
-    }
-  }
-
-  /// Admits a request with a payload buffer of `lengthBytes`, if the limits allow it now.
-  synchronized boolean tryAcquirePayload(long lengthBytes) {
-    if (!payloads.tryAcquire(lengthBytes)) {
-      return false;
-    }
-    if (!tryAcquire(lengthBytes)) {
-      payloads.release(lengthBytes);
-      return false;
-    }
-    return true;
-  }
-
-  /// As [#acquire(long)] for a payload.
-  synchronized boolean acquirePayload(long lengthBytes) throws InterruptedException {
-    while (!fits(lengthBytes)) {
-      wait();
-    }
-    return tryAcquirePayload(lengthBytes);
-  }
-
-  void releasePayload(long lengthBytes) {
-    payloads.release(lengthBytes);
-    release(lengthBytes);
-  }
-
-  /// Releases bytes that a request turns out not to need.
-  void reduce(long lengthBytes) {
-    budget.release(lengthBytes);
-    synchronized (this) {
-      bytes -= lengthBytes;
-      notifyAll();
-    }
-  }
-
-  /// Returns whether a request with a payload buffer of `lengthBytes` would be admitted now.
-  synchronized boolean canAcquirePayload(long lengthBytes) {
-    return fits(lengthBytes)
-        && payloads.isAvailable(lengthBytes)
-        && budget.isAvailable(lengthBytes);
+  synchronized boolean hasOnlyOne() {
+    return requests == 1;
   }
 
   /// Waits until no request is in flight. Returns false on timeout.
@@ -117,18 +97,20 @@ final class InFlightRequestLimiter {
     return true;
   }
 
-  synchronized void awaitIdle() throws InterruptedException {
-    while (requests > 0) {
-      wait();
+  private boolean tryTake(long lengthBytes, boolean isWrite) {
+    if (isWrite && !payloads.tryAcquire(lengthBytes)) {
+      return false;
     }
+    boolean isTaken = budget.tryAcquire(lengthBytes);
+    if (!isTaken && isWrite) {
+      payloads.release(lengthBytes);
+    }
+    return isTaken;
   }
 
-  private boolean fits(long lengthBytes) {
-    return requests < maxRequests && bytes + lengthBytes <= maxBytes;
-  }
-
-  private void count(long lengthBytes) {
-    requests++;
+  private void count(int change, long lengthBytes, boolean isWrite) {
+    requests += change;
     bytes += lengthBytes;
+    payloadBytes += isWrite ? lengthBytes : 0;
   }
 }

@@ -2,13 +2,14 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.TokenBucket;
+import io.lumeo.block.stats.IoRecorder;
+import io.lumeo.nbd.protocol.NbdCommand;
+import io.lumeo.nbd.protocol.NbdProtocol;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Enforces the [IoLimits] of a server's volumes. All connections to a volume share its buckets,
 /// under whatever name they opened it, and reconnecting does not refill them. Thread-safe.
@@ -43,16 +44,11 @@ public final class IoThrottle {
         buckets.bytes.reserve(lengthBytes, now));
   }
 
-  /// Waits for the delay, or until `isObsolete` holds, and reports the time as it passes.
-  void await(long delayNanos, BooleanSupplier isObsolete, LongConsumer waitedNanos) {
-    long now = clock.getAsLong();
-    long deadline = now + delayNanos;
-    while (deadline - now > 0 && !isObsolete.getAsBoolean()) {
-      LockSupport.parkNanos(this, Math.min(deadline - now, RECHECK_NANOS));
-      long before = now;
-      now = clock.getAsLong();
-      waitedNanos.accept(now - before);
-    }
+  /// Returns what a request has to pay before it starts.
+  ///
+  /// @param io records its wait as it passes
+  Charge charge(String volume, NbdRequest request, IoRecorder io) {
+    return new Charge(volume, request, io);
   }
 
   /// Forgets full buckets, which are the same as new ones.
@@ -69,5 +65,54 @@ public final class IoThrottle {
         limits,
         new TokenBucket(limits.maxIops(), BURST, emptyAt),
         new TokenBucket(limits.maxBytesPerSecond(), BURST, emptyAt));
+  }
+
+  /// The unpaid part of one request. A large one pays in slices, so that other connections can pass
+  /// it. Not thread-safe.
+  final class Charge {
+    private final String volume;
+    private final IoRecorder io;
+    private int requests;
+    private long leftBytes;
+
+    /// The limits of the current wait; null if there is none.
+    private @Nullable IoLimits awaited;
+
+    private long checkedNanos;
+    private long dueNanos;
+
+    private Charge(String volume, NbdRequest request, IoRecorder io) {
+      this.volume = volume;
+      this.io = io;
+      var command = request.command;
+      requests = command == NbdCommand.FLUSH || command == NbdCommand.BLOCK_STATUS ? 0 : 1;
+      boolean transfers =
+          command == NbdCommand.READ
+              || command == NbdCommand.WRITE
+              || request.has(NbdProtocol.CMD_FLAG_NO_HOLE);
+      leftBytes = transfers ? request.lengthBytes : 0;
+    }
+
+    /// Pays what is due under the current limits. Returns the nanoseconds until the next call, or 0
+    /// if the request may start.
+    long pay(IoLimits limits) {
+      long now = clock.getAsLong();
+      if (awaited != null) {
+        io.recordThrottled(now - checkedNanos);
+      }
+      checkedNanos = now;
+      while (!limits.equals(awaited) || now - dueNanos >= 0) {
+        if (requests == 0 && leftBytes == 0) {
+          awaited = null;
+          return 0;
+        }
+        long sliceBytes = Math.min(leftBytes, SLICE_BYTES);
+        dueNanos = now + reserve(volume, limits, requests, sliceBytes);
+        awaited = limits;
+        requests = 0;
+        leftBytes -= sliceBytes;
+      }
+      return Math.min(dueNanos - now, RECHECK_NANOS);
+    }
   }
 }

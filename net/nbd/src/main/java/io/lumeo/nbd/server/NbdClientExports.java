@@ -42,6 +42,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
 
   private final NbdServer server;
   private final SocketChannel socket;
+  private final Runnable disconnect;
 
   private final @Nullable PeerCredentials otherUser;
 
@@ -59,7 +60,12 @@ final class NbdClientExports implements NbdNegotiationHandler {
   private volatile ExportBindings.@Nullable BoundConnection binding;
 
   /// @param otherUser null for a client that may use all exports
-  NbdClientExports(NbdServer server, SocketChannel socket, @Nullable PeerCredentials otherUser) {
+  NbdClientExports(
+      NbdServer server,
+      SocketChannel socket,
+      @Nullable PeerCredentials otherUser,
+      Runnable disconnect) {
+    this.disconnect = disconnect;
     this.server = server;
     this.socket = socket;
     this.otherUser = otherUser;
@@ -289,7 +295,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
             null,
             new TcpEndpoints(
                 local.getAddress().getHostAddress(), local.getPort(), remote.getPort()),
-            this::disconnect)
+            disconnect)
         : new NbdPeer(
             client,
             VolumeHolder.hostName(),
@@ -297,7 +303,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
             program(),
             isGuest ? peerLifetime() : null,
             null,
-            this::disconnect);
+            disconnect);
   }
 
   private ClientProgram program() throws IOException {
@@ -313,10 +319,6 @@ final class NbdClientExports implements NbdNegotiationHandler {
       throw new ClosedChannelException(); // the descriptor may have been reused
     }
     return lifetime;
-  }
-
-  private void disconnect() {
-    NbdConnection.close(socket);
   }
 
   private HolderRegistry registry() throws StorageException {

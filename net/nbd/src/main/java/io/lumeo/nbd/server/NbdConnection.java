@@ -3,6 +3,7 @@ package io.lumeo.nbd.server;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.block.linux.PeerProcess;
+import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.block.linux.UserDatabase;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdChannel;
@@ -48,21 +49,21 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       @Nullable NbdTlsAcceptor tls,
       NbdConnectionLimiter<NbdConnection> limiter,
       NbdServer server,
-      NbdClientExports exports,
+      @Nullable PeerCredentials otherUser,
       NbdServerContext resources) {
     this.channel = channel;
     this.stream = new NbdChannel(channel);
     this.tls = tls;
     this.limiter = limiter;
     this.server = server;
-    this.exports = exports;
+    this.exports = new NbdClientExports(server, channel, otherUser, this::closeChannel);
     this.resources = resources;
     this.handshakeDeadlineNanos = System.nanoTime() + resources.limits().handshake().toNanos();
   }
 
-  /// Starts serving the client on a dedicated thread.
+  /// Starts the handshake, which has a thread of its own.
   void start() {
-    resources.readers().execute(this::run);
+    resources.threads().execute(this::run);
   }
 
   NbdClientExports exports() {
@@ -90,8 +91,6 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     } else if (serving.isStalled(nowNanos)) {
       stalled = true;
       closeChannel();
-    } else {
-      serving.handOffReader(nowNanos);
     }
   }
 
@@ -117,18 +116,23 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       if (serving != null) {
         serving.awaitDrained(timeout);
       }
-      channel.shutdownInput(); // the reader sees EOF and exits
+      channel.shutdownInput(); // the loop sees EOF
     } catch (IOException | InterruptedException e) {
       LOG.log(Level.DEBUG, "Connection closed during shutdown", e);
     }
   }
 
   /// Closes the socket without waiting for in-flight requests.
-  void closeChannel() {
-    close(channel);
+  synchronized void closeChannel() {
+    var serving = processor;
+    if (serving == null) {
+      closeSocket();
+    } else {
+      serving.abort();
+    }
   }
 
-  static void close(SocketChannel channel) {
+  private void closeSocket() {
     try {
       channel.close();
     } catch (IOException e) {
@@ -144,29 +148,33 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     var volumeId = session.volumeId();
     var counters = server.counters().open(volumeId);
     client = new NbdServer.ConnectedClient(session.export(), address());
-    NbdRequestProcessor next;
+    var device = Objects.requireNonNullElse(exports.connection(), session.export().device());
     try {
-      next =
-          new NbdRequestProcessor(
-              stream,
-              session,
-              Objects.requireNonNullElse(exports.connection(), session.export().device()),
-              exports.trimZeroes(),
-              resources,
-              counters,
-              server::isRestarting,
-              () -> end(session, volumeId));
-    } catch (RuntimeException | Error e) {
-      // Most likely out of buffer memory: drop this client and release its export.
-      LOG.log(Level.ERROR, "Cannot serve a connection", e);
+      beginTransmission(
+          new NbdRequestProcessor.Target(session, device, exports.trimZeroes()), counters);
+    } catch (IOException | RuntimeException | Error e) {
+      LOG.log(channel.isOpen() ? Level.ERROR : Level.DEBUG, "Cannot serve a connection", e);
       end(session, volumeId);
-      return;
     }
+  }
+
+  /// The socket must not be closed while a loop takes it over.
+  private synchronized void beginTransmission(
+      NbdRequestProcessor.Target target, NbdExportCounters counters) throws IOException {
+    var session = target.session();
+    var next =
+        new NbdRequestProcessor(
+            stream,
+            target,
+            resources,
+            counters,
+            server::isRestarting,
+            () -> end(session, session.volumeId()));
     processor = next;
     if (draining) {
       next.drain(dropRequests);
     }
-    next.run();
+    next.start();
   }
 
   /// Returns null, after closing the connection, if no export was selected.
@@ -238,7 +246,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   }
 
   private void end(NbdHandshakeResult session, String volumeId) {
-    closeChannel();
+    closeSocket();
     client = null;
     var served = processor;
     exports.leave(served != null && served.hasDisconnectRequest());

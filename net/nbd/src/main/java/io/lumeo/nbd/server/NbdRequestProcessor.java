@@ -1,190 +1,126 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.block.IoLimits;
-import io.lumeo.block.StorageException;
-import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.block.stats.IoRecorder;
+import io.lumeo.block.aio.IoLoop;
+import io.lumeo.block.aio.NativeBufferPool;
+import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
-import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdRequestLayout;
-import java.io.EOFException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the transmission phase of one connection: reads requests, executes them on the device and
-/// replies in completion order.
+/// Runs the transmission phase of one connection in an [IoLoop]: receives requests, admits them,
+/// and passes them to the [NbdCommandExecutor]. It has no thread of its own, and never blocks.
 ///
-/// **The reader.** One thread at a time reads the connection and executes non-blocking requests
-/// inline, moving bytes between the socket buffers and the device's memory without an extra copy or
-/// thread.
-///
-/// Requests that may block take one of two paths:
-///
-/// - Disk reads, flushes, FUA writes and [blocking writes][BlockDevice#hasBlockingWrites] run
-///   concurrently on the [ElasticThreadPool].
-/// - Other writes, discards and similar requests usually take microseconds, less than waking a
-///   thread, but sometimes a minute (when a pool waits for space, or the kernel throttles writers).
-///   The reader runs them inline, monitored by the [ConnectionWatchdog]. If one exceeds
-///   [#HANDOFF_DELAY_NANOS], reading is handed off to another thread, and the old one finishes that
-///   request. `slowSince` arbitrates: both threads try to swap it to 0, and the winner is the
-///   reader.
-///
-/// ```
-///            begin slow work           done first: swap to 0
-///   READING ----------------> SLOW ----------------------------> READING
-///                              |  watchdog first: swap to 0
-///                              +----> another thread is READING; this one replies and exits
-/// ```
-///
-/// **Memory.** [InFlightRequestLimiter] accounts for each waiting request and buffer before the
-/// buffer is acquired. At the limit the reader stops reading, which applies backpressure to the
-/// client. No thread waits for memory while holding some; a handoff only tries to acquire it. No
-/// thread waits for other connections' memory either, because a full pool or a client that reads no
-/// replies may hold it indefinitely. The reader executes a request that gets no memory itself,
-/// through the connection's own buffers.
+/// At an I/O limit or at the limits of the [InFlightRequestLimiter] it stops reading, so the queue
+/// stays in the client.
 final class NbdRequestProcessor {
-  /// How long a reader may block before another thread takes over.
-  static final long HANDOFF_DELAY_NANOS = Duration.ofMillis(1).toNanos();
-
-  /// The READ length from which holes are detected and not sent. For shorter reads the query costs
-  /// more than it saves.
-  static final int SPARSE_BYTES = 64 << 10;
-
-  private static final int CACHE_PIECE_BYTES = 1 << 20;
-
-  /// Written if a device does not support zeroing.
-  private static final MemorySegment ZEROES = Arena.global().allocate(64 << 10, 4096).asReadOnly();
-
   private static final NbdRequestRejection SHUTTING_DOWN =
       new NbdRequestRejection(NbdError.ESHUTDOWN, "The server is shutting down");
+
+  private static final Duration NO_MEMORY_DELAY = Duration.ofMillis(50);
+
   private static final System.Logger LOG = System.getLogger(NbdRequestProcessor.class.getName());
 
+  private final NbdChannel channel;
   private final NbdHandshakeResult session;
-  private final boolean trimZeroes;
-  private volatile boolean hasDisconnectRequest;
-  private final BlockDevice device;
-  private final String volumeId;
-  private final NbdRequestValidator validator;
   private final NbdServerContext resources;
+  private final NativeBufferPool pool;
   private final NbdExportCounters counters;
-  private final BooleanSupplier isRestarting;
   private final Runnable onEnd;
-  private final int streamBytes;
+  private final NbdRequestValidator validator;
   private final NbdRequestReader requests;
+  private final IoLoop.Registration registration;
   private final NbdReplyWriter replies;
   private final InFlightRequestLimiter inFlight;
-  private final HoleSearchBackoff holeSearch = new HoleSearchBackoff(); // used by the reader only
-  private final ReadLatencyEstimator readLatency = new ReadLatencyEstimator();
-  private final AtomicLong slowSince = new AtomicLong();
+  private final NbdResponder responder;
+  private final NbdCallDispatcher calls;
+  private final NbdCommandExecutor executor;
 
-  /// Whether a thread has been started to take over from the reader.
-  private final AtomicBoolean handoffPending = new AtomicBoolean();
+  /// Tracks how long the client has stalled in the middle of a request.
+  private final StallTimer stallTimer = new StallTimer();
 
-  private volatile @Nullable Thread reader;
+  private volatile boolean hasDisconnectRequest;
   private volatile boolean draining;
   private volatile boolean dropping;
+  private volatile boolean isAborted;
+  private volatile boolean isWritingPiece;
 
-  /// When the request that the reader serves was received. Used by the reader only.
-  private long arrivalNanos;
+  // Used only by the loop.
+  private boolean isReading = true;
 
-  /// When the reader last stopped waiting for an I/O limit or a payload. Used by the reader only.
-  private long resumedNanos = System.nanoTime();
+  /// A request whose header has arrived, and that is not admitted yet.
+  private @Nullable NbdRequest next;
 
-  /// A device operation that may block. Returns the reply payload, or null for plain success.
-  private interface DeviceOperation {
-    @Nullable ReplyPayload run() throws IOException;
-  }
+  private IoThrottle.@Nullable Charge charge;
+  private @Nullable IncomingWrite incoming;
 
-  /// An [DeviceOperation] that writes these bytes.
-  private interface WriteOperation {
-    @Nullable ReplyPayload run(MemorySegment bytes) throws IOException;
-  }
+  /// What is left of the payload of a WRITE that has failed.
+  private long skipBytes;
 
-  /// The content of a successful reply.
-  sealed interface ReplyPayload {}
-
-  /// A complete reply at the start of a pooled buffer.
-  record DataPayload(NativeBuffer buffer, int lengthBytes) implements ReplyPayload {}
-
-  /// @param contexts the status for each selected context
-  private record StatusPayload(List<BlockStatusReply> contexts) implements ReplyPayload {}
-
+  /// What a connection serves.
+  ///
   /// @param trimZeroes whether a trimmed range must read as zeroes
+  record Target(NbdHandshakeResult session, BlockDevice device, boolean trimZeroes) {}
+
+  /// Why the input does not continue.
+  private enum Progress {
+    CONTINUES,
+    NEEDS_BYTES,
+    PAUSED
+  }
+
+  /// An admitted WRITE whose payload is arriving.
+  private static final class IncomingWrite {
+    private final NbdRequest request;
+    private final long admittedNanos = System.nanoTime();
+
+    /// The bytes before the current piece, and those of it that have arrived.
+    private long doneBytes;
+
+    private int receivedBytes;
+
+    IncomingWrite(NbdRequest request) {
+      this.request = request;
+    }
+  }
+
   /// @param onEnd called once, after reading has ended and the last request has completed
   NbdRequestProcessor(
       NbdChannel channel,
-      NbdHandshakeResult session,
-      BlockDevice device,
-      boolean trimZeroes,
+      Target target,
       NbdServerContext resources,
       NbdExportCounters counters,
       BooleanSupplier isRestarting,
-      Runnable onEnd) {
-    this.session = session;
-    this.trimZeroes = trimZeroes;
-    this.device = device;
-    this.volumeId = session.volumeId();
-    this.validator = new NbdRequestValidator(session, resources.limits().payloadBytes());
+      Runnable onEnd)
+      throws IOException {
+    this.channel = channel;
+    this.session = target.session();
     this.resources = resources;
+    this.pool = resources.pool();
     this.counters = counters;
-    this.isRestarting = isRestarting;
     this.onEnd = onEnd;
-    this.streamBytes = resources.acquireStreamBudget();
-    try {
-      this.requests = new NbdRequestReader(channel, resources.pool(), streamBytes);
-    } catch (RuntimeException | Error e) {
-      resources.releaseStreamBudget(streamBytes);
-      throw e;
-    }
-    try {
-      this.replies =
-          new NbdReplyWriter(channel, resources.pool(), streamBytes, session.structuredReplies());
-    } catch (RuntimeException | Error e) {
-      requests.close();
-      resources.releaseStreamBudget(streamBytes);
-      throw e;
-    }
-    var limits = resources.limits();
-    this.inFlight =
-        new InFlightRequestLimiter(
-            limits.requestsPerConnection(),
-            Math.max(limits.bytesPerConnection(), NbdServerContext.largestBuffer(limits)),
-            resources.budget(),
-            resources.payloads());
+    validator = new NbdRequestValidator(session, resources.limits().payloadBytes());
+    requests = new NbdRequestReader(channel, pool);
+    channel.socket().configureBlocking(false);
+    registration = resources.loops().register(ChannelDescriptors.of(channel.socket()), this::serve);
+    replies = new NbdReplyWriter(channel, registration);
+    inFlight = new InFlightRequestLimiter(resources, registration::wake);
+    responder = new NbdResponder(session, replies, inFlight, pool, counters, isRestarting);
+    calls = new NbdCallDispatcher(registration.loop(), resources.workers(), inFlight::hasOnlyOne);
+    executor =
+        new NbdCommandExecutor(target, registration.loop(), calls, responder, pool, this::abort);
   }
 
-  /// Serves requests until the client disconnects or another thread takes over.
-  void run() {
-    try {
-      if (!serve()) {
-        return; // another thread reads now
-      }
-    } catch (IOException e) {
-      LOG.log(Level.DEBUG, "Dropping a client of export \"{0}\": {1}", session.exportName(), e);
-    } catch (InterruptedException e) {
-      throw new AssertionError("a connection thread was unexpectedly interrupted", e);
-    } catch (RuntimeException | Error e) {
-      LOG.log(Level.ERROR, "Dropping a client of export \"" + session.exportName() + "\"", e);
-      if (!Thread.currentThread().equals(reader)) {
-        return; // the connection ends when its reader does
-      }
-    } finally {
-      counters.io().clearPending();
-    }
-    end();
+  /// Starts to serve. From now on, only this may close the socket.
+  void start() {
+    registration.wake();
   }
 
   boolean hasDisconnectRequest() {
@@ -195,6 +131,7 @@ final class NbdRequestProcessor {
   void drain(boolean dropRequests) {
     dropping = dropRequests;
     draining = true;
+    registration.wake();
   }
 
   /// Waits until no request is in flight. Returns false on timeout.
@@ -202,754 +139,244 @@ final class NbdRequestProcessor {
     return inFlight.awaitIdle(timeout);
   }
 
+  /// Disconnects the client without waiting for in-flight requests.
+  void abort() {
+    isAborted = true;
+    try {
+      channel.socket().shutdownOutput();
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "The client has disconnected already", e);
+    }
+    registration.wake();
+  }
+
   /// Whether the client has kept the connection waiting in the middle of a message for too long.
   boolean isStalled(long nowNanos) {
     long limitNanos = resources.limits().stall().toNanos();
-    return requests.stallTimer().exceeds(limitNanos, nowNanos)
+    return stallTimer.exceeds(limitNanos, nowNanos)
         || replies.stallTimer().exceeds(limitNanos, nowNanos);
   }
 
-  /// Hands reading off to another thread if the reader has been blocked too long. Called by the
-  /// watchdog.
-  ///
-  /// The new thread performs the switch, so the reader keeps its role if no thread can be started.
-  void handOffReader(long nowNanos) {
-    long since = slowSince.get();
-    if (since == 0
-        || nowNanos - since < HANDOFF_DELAY_NANOS
-        || !handoffPending.compareAndSet(false, true)) {
-      return;
+  private void serve(boolean isReadable) {
+    boolean closes = isAborted;
+    if (closes) {
+      isReading = false;
+      replies.abandon();
     }
-    if (!inFlight.tryAcquirePayload(handoffBytes())) {
-      handoffPending.set(false);
+    boolean needsBytes = isReading && receiveAll(isReadable);
+    boolean isFinished = false;
+    if (!isReading && !isWritingPiece) {
+      dropInput();
+      isFinished = inFlight.isEmpty();
+    }
+    if (replies.flush() && isFinished) {
+      end();
       return;
     }
     try {
-      var next = allocatePayload(streamBytes);
-      try {
-        resources.readers().execute(() -> takeOver(since, next));
-      } catch (RuntimeException | Error e) {
-        releasePayload(next);
-        throw e;
+      registration.watch(needsBytes, replies.isBlocked());
+      if (closes) {
+        channel.close();
       }
-    } catch (OutOfMemoryError | RejectedExecutionException _) {
-      handoffPending.set(false); // the watchdog's next check retries
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "Dropping a client of export \"" + session.exportName() + "\"", e);
+      abort();
+    }
+  }
+
+  /// Takes the requests that have arrived, and returns whether it waits for the client's next
+  /// bytes.
+  private boolean receiveAll(boolean isReadable) {
+    requests.beginTurn(isReadable);
+    long receivedNanos = requests.receivedNanos();
+    var progress = Progress.CONTINUES;
+    try {
+      while (isReading && progress == Progress.CONTINUES) {
+        progress = advance();
+      }
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "Leaving a client of export \"{0}\": {1}", session.exportName(), e);
+      isReading = false;
+    } catch (OutOfMemoryError _) {
+      registration.wakeAfter(NO_MEMORY_DELAY.toNanos());
     } catch (RuntimeException | Error e) {
-      handoffPending.set(false);
-      throw e;
+      LOG.log(Level.ERROR, "Dropping a client of export \"" + session.exportName() + "\"", e);
+      isReading = false;
     }
+    requests.endTurn();
+    boolean needsBytes = progress == Progress.NEEDS_BYTES;
+    if (needsBytes && requests.mayHaveMore()) {
+      registration.wake();
+    }
+    if (!needsBytes || (incoming == null && skipBytes == 0 && requests.available() == 0)) {
+      stallTimer.end();
+    } else if (requests.receivedNanos() != receivedNanos || !stallTimer.isRunning()) {
+      stallTimer.begin();
+    }
+    return needsBytes;
   }
 
-  /// Becomes the reader, unless the old reader has resumed in the meantime.
-  private void takeOver(long since, NativeBuffer next) {
-    boolean won;
-    synchronized (requests) { // the old reader must not free its buffer during the copy
-      won = slowSince.compareAndSet(since, 0);
-      if (won) {
-        reader = Thread.currentThread();
-        requests.switchBuffer(next);
-      }
+  private Progress advance() throws IOException {
+    if (isWritingPiece) {
+      return Progress.PAUSED;
     }
-    handoffPending.set(false);
-    if (won) {
-      run();
+    if (skipBytes > 0) {
+      skipBytes -= requests.skip(skipBytes);
+      return skipBytes > 0 ? Progress.NEEDS_BYTES : Progress.CONTINUES;
+    }
+    if (incoming != null) {
+      return receivePayload(incoming);
+    }
+    if (next != null) {
+      return admit(next);
+    }
+    if (replies.isBacklogged()) {
+      return Progress.PAUSED;
+    }
+    var header = requests.take(NbdRequestLayout.BYTES);
+    if (header == null) {
+      return Progress.NEEDS_BYTES;
+    }
+    decode(header);
+    return Progress.CONTINUES;
+  }
+
+  private void decode(MemorySegment header) throws IOException {
+    int magic = NbdRequestLayout.magic(header, 0);
+    if (magic != NbdRequestLayout.MAGIC) {
+      throw new IOException("invalid request magic 0x%08x".formatted(magic));
+    }
+    var command = NbdCommand.of(NbdRequestLayout.type(header, 0));
+    long cookie = NbdRequestLayout.cookie(header, 0);
+    if (command == null) {
+      responder.sendError(cookie, NbdError.EINVAL, "Unknown command");
+    } else if (command == NbdCommand.DISCONNECT) {
+      hasDisconnectRequest = true;
+      isReading = false;
     } else {
-      releasePayload(next);
+      next =
+          new NbdRequest(
+              command,
+              NbdRequestLayout.flags(header, 0),
+              cookie,
+              NbdRequestLayout.offset(header, 0),
+              NbdRequestLayout.lengthBytes(header, 0),
+              requests.receivedNanos());
     }
   }
 
-  /// Returns the memory that a handoff needs, because the old reader keeps its buffer.
-  private int handoffBytes() {
-    return NativeBufferPool.sizeBytes(streamBytes);
+  private Progress admit(NbdRequest request) throws IOException {
+    var rejection =
+        draining
+            ? SHUTTING_DOWN
+            : validator.validate(
+                request.command, request.flags, request.offset, request.lengthBytes);
+    if (rejection == null && (isThrottled(request) || !inFlight.tryAdmit(request))) {
+      return Progress.PAUSED;
+    }
+    next = null;
+    charge = null;
+    if (rejection != null) {
+      skipPayload(request);
+      if (!dropping) {
+        responder.reject(request, rejection);
+      }
+    } else if (request.command == NbdCommand.WRITE) {
+      beginWrite(request);
+    } else {
+      executor.start(request);
+    }
+    return Progress.CONTINUES;
   }
 
-  /// Returns true if the client disconnected, false if another thread took over.
-  private boolean serve() throws IOException, InterruptedException {
-    reader = Thread.currentThread();
-    replies.beginBatch();
-    arrivalNanos = 0;
-    while (true) {
-      if (requests.available() < NbdRequestLayout.BYTES) {
-        counters.io().clearPending();
-        arrivalNanos = 0;
-        replies.endBatch();
-        if (!requests.fillHeader(NbdRequestLayout.BYTES)) {
-          return true;
-        }
-        replies.beginBatch();
-      }
-      noteArrival();
-      var segment = requests.segment();
-      int at = requests.position();
-      int magic = NbdRequestLayout.magic(segment, at);
-      if (magic != NbdRequestLayout.MAGIC) {
-        throw new IOException("invalid request magic 0x%08x".formatted(magic));
-      }
-      int flags = NbdRequestLayout.flags(segment, at);
-      var command = NbdCommand.of(NbdRequestLayout.type(segment, at));
-      long cookie = NbdRequestLayout.cookie(segment, at);
-      long offset = NbdRequestLayout.offset(segment, at);
-      long lengthBytes = NbdRequestLayout.lengthBytes(segment, at);
-      requests.consume(NbdRequestLayout.BYTES);
-      if (command == NbdCommand.DISCONNECT) {
-        hasDisconnectRequest = true;
-        return true;
-      }
-      if (!serve(command, flags, cookie, offset, lengthBytes)) {
+  /// Applies the export's limits. A request that waits for them holds no thread and no memory.
+  private boolean isThrottled(NbdRequest request) throws IOException {
+    var limits = session.export().ioLimits();
+    if (charge == null) {
+      if (!limits.isLimited()) {
         return false;
       }
-    }
-  }
-
-  /// Marks the reader as busy once for all requests of a socket read, which keeps it off the path
-  /// of cached reads.
-  private void noteArrival() {
-    if (arrivalNanos != requests.receivedNanos()) {
-      arrivalNanos = requests.receivedNanos();
-      counters.io().markPending(pendingSinceNanos());
-    }
-  }
-
-  /// A wait for an I/O limit or for the client is no stall.
-  private long pendingSinceNanos() {
-    return resumedNanos - arrivalNanos > 0 ? resumedNanos : arrivalNanos;
-  }
-
-  private void resumePending() {
-    resumedNanos = System.nanoTime();
-    counters.io().markPending(resumedNanos);
-  }
-
-  /// Receives a payload. The time that this takes is no part of the request's latency.
-  private void receive(IoRecorder.Request transfer) throws IOException {
-    counters.io().clearPending();
-    long startNanos = System.nanoTime();
-    transfer.run();
-    resumePending();
-    arrivalNanos += resumedNanos - startNanos;
-  }
-
-  /// Serves one request. Returns whether this thread is still the reader.
-  private boolean serve(
-      @Nullable NbdCommand command, int flags, long cookie, long offset, long lengthBytes)
-      throws IOException, InterruptedException {
-    if (command == null) {
-      replies.sendError(cookie, NbdError.EINVAL, "Unknown command");
-      return true;
-    }
-    var rejection = validate(command, flags, offset, lengthBytes);
-    if (rejection == null && session.export().ioLimits().isLimited()) {
-      throttle(command, flags, lengthBytes);
-      rejection =
-          validate(command, flags, offset, lengthBytes); // the server may be stopping by now
-    }
-    if (rejection != null) {
-      return reject(command, cookie, lengthBytes, rejection);
-    }
-    return switch (command) {
-      case READ -> read(flags, cookie, offset, (int) lengthBytes);
-      case WRITE -> write(flags, cookie, offset, (int) lengthBytes);
-      case FLUSH -> flush(cookie);
-      case TRIM -> runInline(command, cookie, lengthBytes, () -> trim(flags, offset, lengthBytes));
-      case CACHE -> cache(cookie, offset, lengthBytes);
-      case WRITE_ZEROES ->
-          runInline(command, cookie, lengthBytes, () -> writeZeroes(flags, offset, lengthBytes));
-      case BLOCK_STATUS ->
-          runInline(command, cookie, lengthBytes, () -> blockStatus(flags, offset, lengthBytes));
-      case DISCONNECT -> throw new AssertionError("a disconnect has no reply");
-    };
-  }
-
-  private @Nullable NbdRequestRejection validate(
-      NbdCommand command, int flags, long offset, long lengthBytes) {
-    return draining ? SHUTTING_DOWN : validator.validate(command, flags, offset, lengthBytes);
-  }
-
-  /// Applies the export's limits. The reader itself waits, so a limited client holds no shared
-  /// thread or memory. A large request is charged in slices, so that other connections can pass it.
-  private void throttle(NbdCommand command, int flags, long lengthBytes) throws IOException {
-    if (command == NbdCommand.FLUSH || command == NbdCommand.BLOCK_STATUS) {
-      return;
-    }
-    boolean transfers =
-        command == NbdCommand.READ
-            || command == NbdCommand.WRITE
-            || (flags & NbdProtocol.CMD_FLAG_NO_HOLE) != 0;
-    long leftBytes = transfers ? lengthBytes : 0;
-    for (int count = 1; (count > 0 || leftBytes > 0) && !draining; count = 0) {
-      var limits = session.export().ioLimits();
-      long sliceBytes = Math.min(leftBytes, IoThrottle.SLICE_BYTES);
-      leftBytes -= sliceBytes;
-      long delayNanos = resources.throttle().reserve(volumeId, limits, count, sliceBytes);
-      if (delayNanos > 0) {
-        awaitTurn(delayNanos, limits);
-      }
-    }
-  }
-
-  private void awaitTurn(long delayNanos, IoLimits limits) throws IOException {
-    replies.endBatch();
-    counters.io().clearPending();
-    resources
-        .throttle()
-        .await(
-            delayNanos,
-            () -> draining || replies.isBroken() || !limits.equals(session.export().ioLimits()),
-            counters.io()::recordThrottled);
-    if (replies.isBroken()) {
+      charge = resources.throttle().charge(session.volumeId(), request, counters.io());
+    } else if (replies.isBroken()) {
       // Its queued writes must not trickle in after those of its successor.
-      throw new EOFException("the client disconnected while its requests were throttled");
+      throw new IOException("the client disconnected while its requests were throttled");
     }
-    resumePending();
-    replies.beginBatch();
+    long delayNanos = charge.pay(limits);
+    if (delayNanos > 0) {
+      registration.wakeAfter(delayNanos);
+    }
+    return delayNanos > 0;
   }
 
-  private boolean reject(
-      NbdCommand command, long cookie, long lengthBytes, NbdRequestRejection rejection)
-      throws IOException {
-    if (!dropping) {
-      counters.recordFailure(command);
-      replies.sendError(cookie, rejection.error(), rejection.message());
-    }
-    if (command == NbdCommand.WRITE) {
-      replies.endBatch();
-      requests.skip(lengthBytes);
-      replies.beginBatch();
-    }
-    return true;
-  }
-
-  // The commands.
-
-  private boolean read(int flags, long cookie, long offset, int lengthBytes)
-      throws InterruptedException {
-    if (lengthBytes == 0) {
-      reply(NbdCommand.READ, cookie, 0, null);
-      return true;
-    }
-    boolean mayFragment = (flags & NbdProtocol.CMD_FLAG_DF) == 0 && session.structuredReplies();
-    if (mayFragment && lengthBytes >= SPARSE_BYTES && holeSearch.isDue()) {
-      return readSparse(cookie, offset, lengthBytes);
-    }
-    return readDense(cookie, offset, lengthBytes);
-  }
-
-  private boolean readDense(long cookie, long offset, int lengthBytes) throws InterruptedException {
+  private void beginWrite(NbdRequest request) {
     try {
-      if (replies.tryRead(device, cookie, offset, lengthBytes)) {
-        counters.recordSuccess(NbdCommand.READ, lengthBytes);
-        counters.recordLatency(NbdCommand.READ, lengthBytes, arrivalNanos);
-        return true;
-      }
-    } catch (IOException | RuntimeException | Error e) {
-      fail(NbdCommand.READ, cookie, e);
-      return true;
-    }
-    int heldBytes = readBytes(lengthBytes);
-    if (!acquire(heldBytes)) {
-      streamRead(cookie, offset, lengthBytes);
-      return true;
-    }
-    DeviceOperation operation = () -> read(cookie, offset, lengthBytes);
-    if (readLatency.isFast()) {
-      return runInlineAndRelease(heldBytes, NbdCommand.READ, cookie, lengthBytes, operation);
-    }
-    runOnWorker(NbdCommand.READ, cookie, lengthBytes, () -> inFlight.release(heldBytes), operation);
-    return true;
-  }
-
-  private void streamRead(long cookie, long offset, int lengthBytes) {
-    try {
-      replies.streamRead(device, cookie, offset, lengthBytes);
-      counters.recordSuccess(NbdCommand.READ, lengthBytes);
-      counters.recordLatency(NbdCommand.READ, lengthBytes, arrivalNanos);
-    } catch (IOException | RuntimeException | Error e) {
-      fail(NbdCommand.READ, cookie, e);
-    }
-  }
-
-  /// Returns the buffer size for a single-chunk READ reply.
-  private int readBytes(int lengthBytes) {
-    return NativeBufferPool.sizeBytes(replies.readPrefixBytes() + lengthBytes);
-  }
-
-  private ReplyPayload read(long cookie, long offset, int lengthBytes) throws IOException {
-    int prefixBytes = replies.readPrefixBytes();
-    var buffer = resources.pool().acquire(prefixBytes + lengthBytes);
-    try {
-      long start = System.nanoTime();
-      device.read(offset, buffer.slice(prefixBytes, lengthBytes));
-      readLatency.record(System.nanoTime() - start);
-    } catch (IOException | RuntimeException | Error e) {
-      resources.pool().release(buffer);
-      throw e;
-    }
-    replies.writeReadPrefix(buffer.segment(), 0, cookie, offset, lengthBytes);
-    return new DataPayload(buffer, prefixBytes + lengthBytes);
-  }
-
-  /// Reads the data ranges and sends the rest as holes.
-  private boolean readSparse(long cookie, long offset, int lengthBytes)
-      throws InterruptedException {
-    int heldBytes = readBytes(lengthBytes);
-    if (!acquire(heldBytes)) {
-      return readDense(cookie, offset, lengthBytes);
-    }
-    var used = requests.buffer();
-    long arrived = arrivalNanos; // a handoff gives the field to another thread
-    long since = beginSlow();
-    var map = SparseReadMap.of(device, offset, lengthBytes);
-    boolean stillReader = endSlow(since);
-    if (stillReader && !map.hasHoles()) {
-      inFlight.release(heldBytes);
-      return readDense(cookie, offset, lengthBytes);
-    }
-    DeviceOperation operation =
-        map.hasHoles()
-            ? () -> map.read(device, cookie, resources.pool())
-            : () -> read(cookie, offset, lengthBytes);
-    if (stillReader) {
-      holeSearch.onHoleFound();
-      int neededBytes = NativeBufferPool.sizeBytes(map.replyBytes());
-      inFlight.reduce(heldBytes - neededBytes);
-      runOnWorker(
-          NbdCommand.READ, cookie, lengthBytes, () -> inFlight.release(neededBytes), operation);
-      return true;
-    }
-    try {
-      perform(NbdCommand.READ, cookie, lengthBytes, arrived, operation);
-    } finally {
-      retire(used);
-      inFlight.release(heldBytes);
-    }
-    return false;
-  }
-
-  private boolean write(int flags, long cookie, long offset, int lengthBytes)
-      throws IOException, InterruptedException {
-    if (lengthBytes > requests.buffer().sizeBytes() || isWorthOwnBuffer(lengthBytes)) {
-      return writeLarge(flags, cookie, offset, lengthBytes);
-    }
-    if (requests.available() < lengthBytes) {
-      replies.endBatch();
-      receive(() -> requests.fillPayload(lengthBytes));
-      replies.beginBatch();
-    }
-    var payload = requests.buffer().slice(requests.position(), lengthBytes);
-    if ((flags & NbdProtocol.CMD_FLAG_FUA) != 0) {
-      return writeAsync(cookie, payload, bytes -> writeThrough(offset, bytes));
-    }
-    if (device.hasBlockingWrites() && (requests.available() > lengthBytes || !inFlight.isEmpty())) {
-      return writeAsync(cookie, payload, bytes -> write(offset, bytes));
-    }
-    requests.consume(lengthBytes);
-    return runInline(NbdCommand.WRITE, cookie, lengthBytes, () -> write(offset, payload));
-  }
-
-  /// Whether a payload should be received in a buffer of its own, which is aligned for direct I/O
-  /// and can go to a worker without a copy.
-  private boolean isWorthOwnBuffer(int lengthBytes) {
-    return lengthBytes >= NbdRequestReader.LARGE_BYTES
-        && device.hasBlockingWrites()
-        && inFlight.canAcquirePayload(NativeBufferPool.sizeBytes(lengthBytes));
-  }
-
-  private @Nullable ReplyPayload write(long offset, MemorySegment payload) throws IOException {
-    device.write(offset, payload);
-    return null;
-  }
-
-  /// Handles a large write, using a dedicated buffer.
-  private boolean writeLarge(int flags, long cookie, long offset, int lengthBytes)
-      throws IOException, InterruptedException {
-    replies.endBatch();
-    if (!inFlight.acquirePayload(NativeBufferPool.sizeBytes(lengthBytes))) {
-      inFlight.acquire();
-      try {
-        streamWrite(flags, cookie, offset, lengthBytes);
-      } finally {
-        inFlight.release(0);
-      }
-      replies.beginBatch();
-      return true;
-    }
-    NativeBuffer buffer;
-    try {
-      buffer = allocatePayload(lengthBytes);
+      request.buffer = pool.acquire(request.bufferBytes());
+      incoming = new IncomingWrite(request);
     } catch (OutOfMemoryError e) {
-      fail(NbdCommand.WRITE, cookie, e);
-      requests.skip(lengthBytes);
-      replies.beginBatch();
-      return true;
-    }
-    try {
-      receive(() -> requests.read(buffer, lengthBytes));
-      replies.beginBatch();
-    } catch (IOException | RuntimeException | Error e) {
-      releasePayload(buffer);
-      throw e;
-    }
-    var payload = buffer.slice(0, lengthBytes);
-    DeviceOperation operation =
-        (flags & NbdProtocol.CMD_FLAG_FUA) != 0
-            ? () -> writeThrough(offset, payload)
-            : () -> write(offset, payload);
-    if (device.hasBlockingWrites()) {
-      runOnWorker(NbdCommand.WRITE, cookie, lengthBytes, () -> releasePayload(buffer), operation);
-      return true;
-    }
-    try {
-      return runInline(NbdCommand.WRITE, cookie, lengthBytes, operation);
-    } finally {
-      releasePayload(buffer);
+      skipPayload(request);
+      responder.fail(request, e);
     }
   }
 
-  /// Streams a large write through the request buffer when no memory is available. Pieces are
-  /// aligned so that most device blocks are written in full.
-  private void streamWrite(int flags, long cookie, long offset, int lengthBytes)
-      throws IOException {
-    long end = offset + lengthBytes;
-    for (long at = offset; at < end; ) {
-      int piece = (int) Math.min(end - at, streamBytes - at % streamBytes);
-      receive(() -> requests.fillPayload(piece));
-      try {
-        device.write(at, requests.buffer().slice(requests.position(), piece));
-      } catch (IOException | RuntimeException | Error e) {
-        requests.skip(end - at);
-        fail(NbdCommand.WRITE, cookie, e);
-        return;
-      }
-      requests.consume(piece);
-      at += piece;
-    }
-    perform(NbdCommand.WRITE, cookie, lengthBytes, arrivalNanos, () -> flushIfFua(flags));
+  private void skipPayload(NbdRequest request) {
+    skipBytes = request.command == NbdCommand.WRITE ? request.lengthBytes : 0;
   }
 
-  /// Allocates a payload buffer that is already accounted for. Releases the accounting on failure.
-  private NativeBuffer allocatePayload(int lengthBytes) {
-    try {
-      return resources.pool().acquire(lengthBytes);
-    } catch (RuntimeException | Error e) {
-      inFlight.releasePayload(NativeBufferPool.sizeBytes(lengthBytes));
-      throw e;
+  private Progress receivePayload(IncomingWrite write) throws IOException {
+    var request = write.request;
+    int pieceBytes = request.pieceBytes(write.doneBytes);
+    write.receivedBytes +=
+        requests.read(
+            request.requireBuffer(),
+            NbdRequest.DATA_OFFSET + write.receivedBytes,
+            NbdRequest.DATA_OFFSET + pieceBytes);
+    if (write.receivedBytes < pieceBytes) {
+      return Progress.NEEDS_BYTES;
     }
-  }
-
-  private void releasePayload(NativeBuffer buffer) {
-    resources.pool().release(buffer);
-    inFlight.releasePayload(buffer.sizeBytes());
-  }
-
-  /// Copies the payload and writes it on a worker, so that later requests need not wait.
-  private boolean writeAsync(long cookie, MemorySegment payload, WriteOperation writer)
-      throws InterruptedException {
-    int lengthBytes = (int) payload.byteSize();
-    if (!acquirePayload(NativeBufferPool.sizeBytes(lengthBytes))) {
-      requests.consume(lengthBytes);
-      return runInline(NbdCommand.WRITE, cookie, lengthBytes, () -> writer.run(payload));
+    long doneBytes = write.doneBytes;
+    write.doneBytes += pieceBytes;
+    write.receivedBytes = 0;
+    if (write.doneBytes == request.lengthBytes) {
+      incoming = null;
+      // The time that the payload has taken is no part of the latency.
+      request.arrivalNanos += Math.max(0, requests.receivedNanos() - write.admittedNanos);
     }
-    NativeBuffer copy;
-    try {
-      copy = allocatePayload(lengthBytes);
-    } catch (OutOfMemoryError e) {
-      requests.consume(lengthBytes);
-      fail(NbdCommand.WRITE, cookie, e);
-      return true;
-    }
-    MemorySegment.copy(payload, 0, copy.segment(), 0, lengthBytes);
-    requests.consume(lengthBytes);
-    runOnWorker(
-        NbdCommand.WRITE,
-        cookie,
-        lengthBytes,
-        () -> releasePayload(copy),
-        () -> writer.run(copy.slice(0, lengthBytes)));
-    return true;
-  }
-
-  private @Nullable ReplyPayload writeThrough(long offset, MemorySegment payload)
-      throws IOException {
-    device.writeThrough(offset, payload);
-    return null;
-  }
-
-  private boolean flush(long cookie) throws InterruptedException {
-    acquire(0);
-    runOnWorker(
-        NbdCommand.FLUSH,
-        cookie,
-        0,
-        () -> inFlight.release(0),
-        () -> flushIfFua(NbdProtocol.CMD_FLAG_FUA));
-    return true;
-  }
-
-  private @Nullable ReplyPayload trim(int flags, long offset, long lengthBytes) throws IOException {
-    if (trimZeroes) {
-      return writeZeroes(flags, offset, lengthBytes);
-    }
-    device.discard(offset, lengthBytes);
-    return flushIfFua(flags);
-  }
-
-  /// Only a FAST_ZERO request may fail as unsupported or slow; others fall back to writing zeroes.
-  private @Nullable ReplyPayload writeZeroes(int flags, long offset, long lengthBytes)
-      throws IOException {
-    if ((flags & NbdProtocol.CMD_FLAG_FAST_ZERO) != 0
-        && !device.zeroesByPunching(offset, lengthBytes)) {
-      throw new StorageException.Unsupported("fast zeroing is not supported for this range");
-    }
-    var mode =
-        (flags & NbdProtocol.CMD_FLAG_NO_HOLE) == 0
-            ? WriteZeroesMode.MAY_PUNCH
-            : WriteZeroesMode.KEEP_ALLOCATED;
-    try {
-      device.writeZeroes(offset, lengthBytes, mode);
-    } catch (StorageException.Unsupported e) {
-      if ((flags & NbdProtocol.CMD_FLAG_FAST_ZERO) != 0) {
-        throw e;
-      }
-      writeExplicitZeroes(offset, lengthBytes);
-    }
-    return flushIfFua(flags);
-  }
-
-  private void writeExplicitZeroes(long offset, long lengthBytes) throws IOException {
-    long end = offset + lengthBytes;
-    for (long at = offset; at < end; at += ZEROES.byteSize()) {
-      device.write(at, ZEROES.asSlice(0, Math.min(ZEROES.byteSize(), end - at)));
-    }
-  }
-
-  private @Nullable ReplyPayload flushIfFua(int flags) throws IOException {
-    if ((flags & NbdProtocol.CMD_FLAG_FUA) != 0) {
-      device.flush();
-    }
-    return null;
-  }
-
-  /// CACHE is advisory, so it does nothing on a limited volume, or if no memory is available.
-  private boolean cache(long cookie, long offset, long lengthBytes) throws InterruptedException {
-    int heldBytes = NativeBufferPool.sizeBytes(CACHE_PIECE_BYTES);
-    if (session.export().ioLimits().isLimited() || !acquire(heldBytes)) {
-      reply(NbdCommand.CACHE, cookie, lengthBytes, null);
-      return true;
-    }
-    return runInlineAndRelease(
-        heldBytes, NbdCommand.CACHE, cookie, lengthBytes, () -> cache(offset, lengthBytes));
-  }
-
-  /// Caches the range by reading it.
-  private @Nullable ReplyPayload cache(long offset, long lengthBytes) throws IOException {
-    var buffer = resources.pool().acquire(CACHE_PIECE_BYTES);
-    try {
-      long end = offset + lengthBytes;
-      for (long at = offset; at < end; at += CACHE_PIECE_BYTES) {
-        device.read(at, buffer.slice(0, Math.min(CACHE_PIECE_BYTES, end - at)));
-      }
-    } finally {
-      resources.pool().release(buffer);
-    }
-    return null;
-  }
-
-  private ReplyPayload blockStatus(int flags, long offset, long lengthBytes) throws IOException {
-    boolean one = (flags & NbdProtocol.CMD_FLAG_REQ_ONE) != 0;
-    var contexts = new ArrayList<BlockStatusReply>();
-    for (var selected : session.contexts()) {
-      contexts.add(BlockStatusReply.of(selected, offset, lengthBytes, one));
-    }
-    return new StatusPayload(contexts);
-  }
-
-  // The two paths for requests that may block.
-
-  /// Like [#runInline], and then releases the `heldBytes` acquired for the request.
-  private boolean runInlineAndRelease(
-      long heldBytes,
-      NbdCommand command,
-      long cookie,
-      long lengthBytes,
-      DeviceOperation operation) {
-    try {
-      return runInline(command, cookie, lengthBytes, operation);
-    } finally {
-      inFlight.release(heldBytes);
-    }
-  }
-
-  /// Runs an operation on the reader, monitored by the watchdog. Returns whether this thread is
-  /// still the reader.
-  private boolean runInline(
-      NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
-    if (!inFlight.canAcquirePayload(handoffBytes())) {
-      replies.endBatch(); // no handoff is possible, so flush before blocking
-      replies.beginBatch();
-    }
-    var used = requests.buffer();
-    long arrived = arrivalNanos; // a handoff gives the field to another thread
-    long since = beginSlow();
-    ReplyPayload payload = null;
-    Throwable failure = null;
-    try {
-      payload = operation.run();
-    } catch (IOException | RuntimeException | Error e) {
-      failure = e;
-    }
-    counters.recordLatency(command, failure == null ? lengthBytes : 0, arrived);
-    boolean stillReader = endSlow(since);
-    try {
-      if (failure == null) {
-        reply(command, cookie, lengthBytes, payload);
-      } else {
-        fail(command, cookie, failure);
-      }
-    } finally {
-      if (!stillReader) {
-        retire(used);
-      }
-    }
-    return stillReader;
-  }
-
-  private long beginSlow() {
-    long since = System.nanoTime() | 1; // 0 means "reading"
-    slowSince.set(since);
-    resources.watchdog().signalActivity();
-    return since;
-  }
-
-  private boolean endSlow(long since) {
-    return slowSince.compareAndSet(since, 0);
-  }
-
-  /// Releases the old reader's buffer after a handoff.
-  private void retire(NativeBuffer used) {
-    synchronized (requests) {
-      resources.pool().release(used);
-    }
-    inFlight.releasePayload(used.sizeBytes());
-  }
-
-  /// Admits a request, flushing buffered replies before any wait. Returns false, with no effect, if
-  /// the server-wide budget is exhausted.
-  private boolean acquire(long heldBytes) throws InterruptedException {
-    if (inFlight.tryAcquire(heldBytes)) {
-      return true;
-    }
-    replies.endBatch();
-    boolean acquired = inFlight.acquire(heldBytes);
-    replies.beginBatch();
-    return acquired;
-  }
-
-  /// Like [#acquire], for a write payload.
-  private boolean acquirePayload(long heldBytes) throws InterruptedException {
-    if (inFlight.tryAcquirePayload(heldBytes)) {
-      return true;
-    }
-    replies.endBatch();
-    boolean acquired = inFlight.acquirePayload(heldBytes);
-    replies.beginBatch();
-    return acquired;
-  }
-
-  /// Runs an operation on a worker. If none is available, the reader runs it instead of waiting for
-  /// one, because the requests of other connections may hold them all indefinitely.
-  ///
-  /// @param cleanup releases the request's resources
-  private void runOnWorker(
-      NbdCommand command,
-      long cookie,
-      long lengthBytes,
-      Runnable cleanup,
-      DeviceOperation operation) {
-    long arrived = arrivalNanos;
-    long pendingSince = pendingSinceNanos();
-    Runnable work =
-        () -> {
-          try {
-            counters.io().markPending(pendingSince);
-            perform(command, cookie, lengthBytes, arrived, operation);
-          } finally {
-            counters.io().clearPending();
-            cleanup.run();
-          }
-        };
-    try {
-      resources.workers().execute(work);
-    } catch (OutOfMemoryError | RejectedExecutionException _) {
-      replies.endBatch();
-      work.run();
-      counters.io().markPending(pendingSince);
-      replies.beginBatch();
-    }
-  }
-
-  private void perform(
-      NbdCommand command, long cookie, long lengthBytes, long arrived, DeviceOperation operation) {
-    ReplyPayload payload;
-    try {
-      payload = operation.run();
-    } catch (IOException | RuntimeException | Error e) {
-      counters.recordLatency(command, 0, arrived);
-      fail(command, cookie, e);
-      return;
-    }
-    counters.recordLatency(command, lengthBytes, arrived);
-    reply(command, cookie, lengthBytes, payload);
-  }
-
-  private void reply(
-      NbdCommand command, long cookie, long lengthBytes, @Nullable ReplyPayload payload) {
-    counters.recordSuccess(command, lengthBytes);
-    switch (payload) {
-      case null -> replies.sendSuccess(command, cookie);
-      case StatusPayload(var contexts) -> {
-        for (var context : contexts) {
-          replies.sendStatus(cookie, context, context == contexts.getLast());
-        }
-      }
-      case DataPayload(var buffer, int bytes) -> {
-        replies.send(buffer, bytes);
-        resources.pool().release(buffer);
-      }
-    }
-  }
-
-  /// Replies with an error. A device exception fails only this request, not the connection.
-  private void fail(NbdCommand command, long cookie, Throwable failure) {
-    if (failure instanceof StorageException.OutOfSpace && isRestarting.getAsBoolean()) {
-      return; // the stop has ended its wait, so the client must resend it to the next server
-    }
-    counters.recordFailure(command);
-    if (failure instanceof IOException known) {
-      var message = known.getMessage();
-      var text = message == null ? known.toString() : message;
-      var error = NbdError.of(command, known);
-      var level = counters.logThrottle().level(error, System.nanoTime());
-      LOG.log(
-          level, "{0} request on export \"{1}\" failed: {2}", command, session.exportName(), text);
-      replies.sendError(cookie, error, text);
+    if (pieceBytes == request.lengthBytes) {
+      executor.start(request);
     } else {
-      LOG.log(Level.ERROR, command + " of export \"" + session.exportName() + "\"", failure);
-      var error = failure instanceof OutOfMemoryError ? NbdError.ENOMEM : NbdError.EIO;
-      replies.sendError(cookie, error, "Internal server error; see the server's log");
+      isWritingPiece = true;
+      executor.writePiece(request, doneBytes, pieceBytes, this::onPieceWritten);
+    }
+    return Progress.CONTINUES;
+  }
+
+  private void onPieceWritten() {
+    isWritingPiece = false;
+    registration.wake();
+  }
+
+  private void dropInput() {
+    stallTimer.end();
+    requests.close();
+    if (incoming != null) {
+      responder.release(incoming.request);
+      incoming = null;
     }
   }
 
   private void end() {
-    replies.endBatch();
     try {
-      inFlight.awaitIdle();
-    } catch (InterruptedException e) {
-      throw new AssertionError("a connection thread was unexpectedly interrupted", e);
+      registration.watch(false, false);
+      if (!replies.isBroken()) {
+        channel.finishOutput();
+      }
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "The client disconnected first", e);
     }
-    requests.close();
-    replies.close();
-    resources.releaseStreamBudget(streamBytes);
-    resources.throttle().removeIdle();
-    onEnd.run();
+    calls.runOnWorker(() -> {
+      resources.throttle().removeIdle();
+      onEnd.run();
+    });
+    registration.cancel();
   }
 }

@@ -1,49 +1,54 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.block.aio.NativeBuffer;
+import io.lumeo.block.aio.NativeBufferPool;
 import io.lumeo.nbd.protocol.NbdChannel;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/// Reads requests in the transmission phase, buffering so that one socket read yields many
-/// requests.
-///
-/// Payloads are used in place. To avoid moving large payloads, a large request is read exactly to
-/// its end, which leaves the buffer empty afterwards.
-///
-/// Confined to the connection's current reader thread; see [NbdRequestProcessor].
+/// Reads the bytes of requests without blocking, so that one socket read yields many requests. It
+/// has a buffer only while bytes are left in it. Confined to the connection's loop.
 final class NbdRequestReader {
-  static final int LARGE_BYTES = 32 << 10;
+  /// So much of a large payload is copied; the rest is received in place.
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  /// After so many bytes, the loop's other work comes first.
+  private static final int TURN_BYTES = 1 << 20;
 
   private final NbdChannel channel;
   private final NativeBufferPool pool;
-  private final StallTimer stallTimer = new StallTimer();
-  private NativeBuffer buffer;
+  private @Nullable NativeBuffer buffer;
   private int position;
   private int limit;
   private long receivedNanos;
+  private int turnBytes;
 
-  NbdRequestReader(NbdChannel channel, NativeBufferPool pool, int bufferBytes) {
+  /// TLS may have received requests together with the handshake.
+  private boolean mayHaveMore = true;
+
+  NbdRequestReader(NbdChannel channel, NativeBufferPool pool) {
     this.channel = channel;
     this.pool = pool;
-    this.buffer = pool.acquire(bufferBytes);
   }
 
-  /// Tracks how long the client has stalled in the middle of a request.
-  StallTimer stallTimer() {
-    return stallTimer;
+  void beginTurn(boolean isReadable) {
+    mayHaveMore |= isReadable;
+    turnBytes = 0;
   }
 
-  NativeBuffer buffer() {
-    return buffer;
+  /// Returns the buffer to the pool if it is empty.
+  void endTurn() {
+    if (available() == 0) {
+      close();
+    }
   }
 
-  MemorySegment segment() {
-    return buffer.segment();
-  }
-
-  int position() {
-    return position;
+  /// Whether the last turn has ended before the socket was empty.
+  boolean mayHaveMore() {
+    return mayHaveMore;
   }
 
   int available() {
@@ -55,101 +60,80 @@ final class NbdRequestReader {
     return receivedNanos;
   }
 
-  /// Advances past buffered bytes.
-  void consume(int lengthBytes) {
-    position += lengthBytes;
-    if (position == limit) {
-      position = 0;
-      limit = 0;
-    }
-  }
-
-  /// Blocks until the given number of header bytes is buffered. Returns false if the client
-  /// disconnected between requests.
+  /// Returns the next bytes, which are valid until the next call, or null if they have not arrived.
   ///
-  /// @throws EOFException if it disconnected in the middle of one
-  boolean fillHeader(int needed) throws IOException {
-    ensureSpace(needed);
-    while (available() < needed) {
-      boolean midRequest = available() > 0;
-      int count = receive(buffer, limit, buffer.sizeBytes(), midRequest);
-      if (count < 0 && !midRequest) {
-        return false;
+  /// @throws EOFException if the client has disconnected
+  @Nullable MemorySegment take(int lengthBytes) throws IOException {
+    while (available() < lengthBytes) {
+      if (!fill()) {
+        return null;
       }
-      limit += requireOpen(count);
     }
-    return true;
+    position += lengthBytes;
+    return Objects.requireNonNull(buffer).slice(position - lengthBytes, lengthBytes);
   }
 
-  /// Blocks until the given number of payload bytes, at most the buffer size, is buffered.
-  void fillPayload(int needed) throws IOException {
-    ensureSpace(needed);
-    int to = needed < LARGE_BYTES ? buffer.sizeBytes() : position + needed;
-    while (available() < needed) {
-      limit += requireOpen(receive(buffer, limit, to, true));
+  /// Moves what has arrived of a payload to `[from, to)` of `target`, and returns the byte count.
+  int read(NativeBuffer target, int from, int to) throws IOException {
+    int at = from + Math.min(available(), to - from);
+    if (buffer != null) {
+      MemorySegment.copy(buffer.segment(), position, target.segment(), from, at - from);
+      position += at - from;
     }
+    while (at < to && canReceive()) {
+      at += receive(target, at, to);
+    }
+    return at - from;
   }
 
-  /// Moves `lengthBytes` of payload into `target`.
-  void read(NativeBuffer target, int lengthBytes) throws IOException {
-    int done = Math.min(available(), lengthBytes);
-    MemorySegment.copy(buffer.segment(), position, target.segment(), 0, done);
-    consume(done);
-    while (done < lengthBytes) {
-      done += requireOpen(receive(target, done, lengthBytes, true));
+  /// Skips what has arrived of a payload, and returns the byte count.
+  long skip(long lengthBytes) throws IOException {
+    long skipped = 0;
+    while (skipped < lengthBytes && (available() > 0 || fill())) {
+      int count = (int) Math.min(available(), lengthBytes - skipped);
+      position += count;
+      skipped += count;
     }
+    return skipped;
   }
 
-  /// Skips `lengthBytes` of payload, which may exceed the buffer.
-  void skip(long lengthBytes) throws IOException {
-    long left = lengthBytes;
-    while (left > available()) {
-      left -= available();
-      position = 0;
-      limit = 0;
-      limit = requireOpen(receive(buffer, 0, buffer.sizeBytes(), true));
+  /// Drops the buffered bytes.
+  void close() {
+    if (buffer != null) {
+      pool.release(buffer);
+      buffer = null;
     }
-    consume((int) left);
+    position = 0;
+    limit = 0;
   }
 
-  /// Continues in `next`, leaving the old buffer to the thread that still uses a payload in it.
-  void switchBuffer(NativeBuffer next) {
-    MemorySegment.copy(buffer.segment(), position, next.segment(), 0, available());
+  private boolean fill() throws IOException {
+    if (!canReceive()) {
+      return false;
+    }
+    if (buffer == null) {
+      buffer = pool.acquire(BUFFER_BYTES);
+    }
+    MemorySegment.copy(buffer.segment(), position, buffer.segment(), 0, available());
     limit -= position;
     position = 0;
-    buffer = next;
+    int count = receive(buffer, limit, buffer.sizeBytes());
+    limit += count;
+    return count > 0;
   }
 
-  void close() {
-    pool.release(buffer);
+  private boolean canReceive() {
+    return mayHaveMore && turnBytes < TURN_BYTES;
   }
 
-  private void ensureSpace(int needed) {
-    if (position + needed > buffer.sizeBytes()) {
-      MemorySegment.copy(buffer.segment(), position, buffer.segment(), 0, available());
-      limit -= position;
-      position = 0;
-    }
-  }
-
-  private int receive(NativeBuffer into, int from, int to, boolean midRequest) throws IOException {
-    if (midRequest) {
-      stallTimer.begin();
-    }
-    try {
-      return channel.read(into.bytes(from, to));
-    } finally {
-      receivedNanos = System.nanoTime();
-      if (midRequest) {
-        stallTimer.end();
-      }
-    }
-  }
-
-  private static int requireOpen(int count) throws EOFException {
+  private int receive(NativeBuffer into, int from, int to) throws IOException {
+    int count = channel.read(into.bytes(from, to));
     if (count < 0) {
-      throw new EOFException("the client disconnected in the middle of a request");
+      throw new EOFException("the client has disconnected");
     }
+    receivedNanos = System.nanoTime();
+    mayHaveMore = count == to - from;
+    turnBytes += count;
     return count;
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.aio.NativeBuffer;
 import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportProvider;
@@ -83,7 +84,7 @@ public final class NbdServer implements Closeable {
     private final Set<SocketAddress> shared = new HashSet<>();
     private NbdLimits limits = NbdLimits.DEFAULT;
     private IntFunction<NativeBuffer> allocator = NativeBuffer::new;
-    private ElasticThreadPool readers = NbdServerContext.unlimitedReaders();
+    private ElasticThreadPool threads = NbdServerContext.unlimitedThreads();
     private LongSupplier clock = System::nanoTime;
     private Duration writerGrace = Duration.ofSeconds(5);
 
@@ -142,9 +143,9 @@ public final class NbdServer implements Closeable {
       return this;
     }
 
-    /// Sets the pool of connection reader threads.
-    Builder readers(ElasticThreadPool source) {
-      readers = source;
+    /// Sets the pool of threads for handshakes and loops.
+    Builder threads(ElasticThreadPool source) {
+      threads = source;
       return this;
     }
 
@@ -160,7 +161,7 @@ public final class NbdServer implements Closeable {
     public NbdServer start() throws IOException {
       var server =
           new NbdServer(
-              exports, NbdServerContext.create(limits, allocator, readers, clock), writerGrace);
+              exports, NbdServerContext.create(limits, allocator, threads, clock), writerGrace);
       try {
         for (var address : addresses) {
           requireTlsIfRemote(address, tls);
@@ -373,9 +374,7 @@ public final class NbdServer implements Closeable {
       SocketAddress from,
       @Nullable PeerCredentials otherUser) {
     accepted.increment();
-    var connection =
-        new NbdConnection(
-            channel, tls, limiter, this, new NbdClientExports(this, channel, otherUser), resources);
+    var connection = new NbdConnection(channel, tls, limiter, this, otherUser, resources);
     synchronized (connections) {
       if (closed
           || !(otherUser == null

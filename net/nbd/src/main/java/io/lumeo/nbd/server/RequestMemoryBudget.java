@@ -13,7 +13,7 @@ public final class RequestMemoryBudget {
   }
 
   synchronized boolean tryAcquire(long lengthBytes) {
-    if (!isAvailable(lengthBytes)) {
+    if (lengthBytes > free) {
       return false;
     }
     free -= lengthBytes;
@@ -22,11 +22,6 @@ public final class RequestMemoryBudget {
 
   synchronized void release(long lengthBytes) {
     free += lengthBytes;
-  }
-
-  /// Returns whether `lengthBytes` are available now; always true for zero.
-  boolean isAvailable(long lengthBytes) {
-    return lengthBytes <= free;
   }
 
   long usedBytes() {

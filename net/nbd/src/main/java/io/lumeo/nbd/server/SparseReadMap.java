@@ -2,6 +2,7 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
+import io.lumeo.block.aio.NativeBuffer;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
 import java.io.IOException;
@@ -50,19 +51,9 @@ final class SparseReadMap {
     return (int) bytes + runs * NbdReplyChunkLayout.HOLE_BYTES;
   }
 
-  /// Reads the data and builds the complete structured reply, including hole chunks.
-  NbdRequestProcessor.DataPayload read(BlockDevice device, long cookie, NativeBufferPool pool)
-      throws IOException {
-    var buffer = pool.acquire(replyBytes());
-    try {
-      return new NbdRequestProcessor.DataPayload(buffer, read(device, cookie, buffer));
-    } catch (IOException | RuntimeException | Error e) {
-      pool.release(buffer);
-      throw e;
-    }
-  }
-
-  private int read(BlockDevice device, long cookie, NativeBuffer buffer) throws IOException {
+  /// Reads the data and builds the complete structured reply, including hole chunks. Returns its
+  /// length.
+  int read(BlockDevice device, long cookie, NativeBuffer buffer) throws IOException {
     int at = 0;
     for (int run = 0; run < runs; run++) {
       long from = start(run);

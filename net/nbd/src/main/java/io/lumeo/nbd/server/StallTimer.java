@@ -12,6 +12,10 @@ final class StallTimer {
     sinceNanos = 0;
   }
 
+  boolean isRunning() {
+    return sinceNanos != 0;
+  }
+
   /// Whether the wait has lasted longer than `limitNanos`.
   boolean exceeds(long limitNanos, long nowNanos) {
     long since = sinceNanos;

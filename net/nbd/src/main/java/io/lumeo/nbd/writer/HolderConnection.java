@@ -5,6 +5,9 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.KeylessVolumeGuard;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder.Access;
 import io.lumeo.block.holder.VolumeHolders;
@@ -113,6 +116,40 @@ public final class HolderConnection implements BlockDevice {
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     return attachedDevice().tryRead(offset, target);
+  }
+
+  /// Declines a write that must be durable, or that needs the arbiter or a look at the volume.
+  @Override
+  public void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    if (isDetached()) {
+      done.complete(IoResult.DECLINED);
+    } else if (direction == IoQueue.Direction.READ) {
+      device.submit(direction, offset, buffer, queue, done);
+    } else if (!isAdmitted || isSynchronous() || !keyless.acceptsAll()) {
+      done.complete(IoResult.DECLINED);
+    } else {
+      submitWrite(offset, buffer, queue, done);
+    }
+  }
+
+  private void submitWrite(long offset, MemorySegment source, IoQueue queue, IoCompletion done) {
+    try {
+      beginChange();
+    } catch (IOException e) {
+      done.complete(IoResult.failed(e));
+      return;
+    }
+    IoCompletion.passOn(
+        it -> device.submit(IoQueue.Direction.WRITE, offset, source, queue, it),
+        result -> {
+          ended.incrementAndGet();
+          done.complete(result);
+        });
   }
 
   @Override
@@ -265,15 +302,25 @@ public final class HolderConnection implements BlockDevice {
         }
       }
     }
+    beginChange();
+    try {
+      change.apply();
+    } finally {
+      ended.incrementAndGet();
+    }
+  }
+
+  /// Counts a change that may go ahead. The caller counts its end.
+  private void beginChange() throws IOException {
     if (refusal == null) {
       export.confirmHolders(); // the change would otherwise be applied when the lease is resumed
     }
     begun.incrementAndGet();
     try {
       requireWritable(); // after the count, so that a successor either waits for it or stops it
-      change.apply();
-    } finally {
+    } catch (IOException | RuntimeException | Error e) {
       ended.incrementAndGet();
+      throw e;
     }
   }
 

@@ -230,10 +230,8 @@ class NbdClientTest {
     try (var slow = NbdServerFixture.of(gated, limits);
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var stuck = NbdClient.connect(slow.address(), "disk");
-      for (int i = 1; i <= 2; i++) {
-        threads.execute(() -> writeTo(stuck, 0, 1));
-        gated.awaitWaiting(1);
-      }
+      threads.execute(() -> writeTo(stuck, 0, 1));
+      gated.awaitWaiting(1);
       var sender = Thread.ofPlatform().daemon().start(() -> writeTo(stuck, 1 << 20, 32 << 20));
       while (Arrays.stream(sender.getStackTrace())
           .noneMatch(frame -> frame.getMethodName().equals("writeFully"))) {

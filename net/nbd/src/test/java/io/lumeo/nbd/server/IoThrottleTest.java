@@ -14,9 +14,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Objects;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,8 +60,7 @@ class IoThrottleTest {
       first.request(NbdCommand.READ, 0, 1, 0, 4096);
       awaitThrottled();
       // Alone, this byte would be within the burst.
-      second.request(NbdCommand.READ, 0, 2, 0, 1);
-      awaitWaiters(2);
+      queueReadOfOneByte(second);
 
       fixture.advanceClock(Duration.ofSeconds(4096));
       assertThat(first.simpleReply().error()).isZero();
@@ -96,8 +93,7 @@ class IoThrottleTest {
       assertThat(large.simpleReply().error()).isZero();
       large.request(NbdCommand.READ, 0, 2, 0, NbdServerFixture.SIZE);
       awaitThrottled();
-      small.request(NbdCommand.READ, 0, 3, 0, 1);
-      awaitWaiters(2);
+      queueReadOfOneByte(small);
       fixture.advanceClock(Duration.ofSeconds(IoThrottle.SLICE_BYTES));
       assertThat(small.simpleReply().error()).isZero();
     }
@@ -163,10 +159,7 @@ class IoThrottleTest {
   }
 
   private void awaitPayloadReader() {
-    fixture.await(_ ->
-        Thread.getAllStackTraces().values().stream()
-            .flatMap(Arrays::stream)
-            .anyMatch(frame -> frame.getMethodName().equals("fillPayload")));
+    fixture.await(now -> now.bytesInFlight() > 0);
   }
 
   private void awaitThrottled() {
@@ -188,11 +181,12 @@ class IoThrottleTest {
     return Objects.requireNonNull(statistics.exports().get("disk").io().throttledMicros());
   }
 
-  private void awaitWaiters(int count) {
-    fixture.await(_ ->
-        Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> LockSupport.getBlocker(thread) instanceof IoThrottle)
-                .count()
-            == count);
+  /// Returns when the read has been charged: an invalid request in the same packet is answered
+  /// then.
+  private static void queueReadOfOneByte(RawNbdClient client) throws IOException {
+    var invalid = RawNbdClient.requestBytes(99, 0, 8, 0, 0).flip();
+    var read = RawNbdClient.requestBytes(NbdCommand.READ.type(), 0, 9, 0, 1).flip();
+    client.send(ByteBuffer.allocate(invalid.limit() + read.limit()).put(invalid).put(read));
+    assertThat(client.simpleReply().cookie()).isEqualTo(8);
   }
 }

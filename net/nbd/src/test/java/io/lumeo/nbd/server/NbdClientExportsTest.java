@@ -84,7 +84,7 @@ class NbdClientExportsTest {
   void anotherUserGetsNothingWithoutAGrant() throws IOException {
     try (var server = NbdServerFixture.ofMemory();
         var socket = SocketChannel.open()) {
-      var exports = new NbdClientExports(server.server, socket, ownCredentials());
+      var exports = new NbdClientExports(server.server, socket, ownCredentials(), () -> {});
       assertThat(exports.list()).isEmpty();
       for (var name : List.of("disk", "reconnect/disk", "trim-zeroes/disk", "missing", "")) {
 
@@ -108,7 +108,7 @@ class NbdClientExportsTest {
     try (var server = NbdServerFixture.ofMemory();
         var socket = SocketChannel.open()) {
       server.exports.setGrants(user, group);
-      var exports = new NbdClientExports(server.server, socket, ownCredentials());
+      var exports = new NbdClientExports(server.server, socket, ownCredentials(), () -> {});
       exports.open("disk").close();
 
       assertThat(exports.grant()).contains(user);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoLoopGroup;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.SeededTest;
@@ -110,7 +111,7 @@ class NbdModelTest {
     @Override
     public void write(long offset, MemorySegment source) throws IOException {
       if (moods.nextInt(8) == 0) {
-        LockSupport.parkNanos(2 * NbdRequestProcessor.HANDOFF_DELAY_NANOS); // as a slow disk would
+        LockSupport.parkNanos(2 * IoLoopGroup.TICK.toNanos()); // as a slow disk would
       }
       super.write(offset, source);
     }

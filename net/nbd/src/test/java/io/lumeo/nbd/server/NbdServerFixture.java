@@ -2,6 +2,7 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.aio.NativeBuffer;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
 import io.lumeo.nbd.RawNbdClient;
@@ -34,7 +35,7 @@ public final class NbdServerFixture implements AutoCloseable {
       BlockDevice device,
       NbdLimits limits,
       IntFunction<NativeBuffer> memory,
-      ElasticThreadPool readers)
+      ElasticThreadPool threads)
       throws IOException {
     this.device = device;
     this.exports = TestExports.of("disk", device);
@@ -43,7 +44,7 @@ public final class NbdServerFixture implements AutoCloseable {
             .listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .limits(limits)
             .allocator(memory)
-            .readers(readers)
+            .threads(threads)
             .clock(this::beginRound)
             .start();
   }
@@ -58,13 +59,13 @@ public final class NbdServerFixture implements AutoCloseable {
 
   public static NbdServerFixture of(BlockDevice device, NbdLimits limits) throws IOException {
     return new NbdServerFixture(
-        device, limits, NativeBuffer::new, NbdServerContext.unlimitedReaders());
+        device, limits, NativeBuffer::new, NbdServerContext.unlimitedThreads());
   }
 
   static NbdServerFixture of(
-      BlockDevice device, IntFunction<NativeBuffer> memory, ElasticThreadPool readers)
+      BlockDevice device, IntFunction<NativeBuffer> memory, ElasticThreadPool threads)
       throws IOException {
-    return new NbdServerFixture(device, NbdLimits.DEFAULT, memory, readers);
+    return new NbdServerFixture(device, NbdLimits.DEFAULT, memory, threads);
   }
 
   public SocketAddress address() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.aio.IoLoopGroup;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.SeededTest;
@@ -98,7 +99,7 @@ class NbdStressTest {
 
     /// Sleeps like a slow disk, for up to three times the handoff delay.
     private static void delay(long offset) {
-      LockSupport.parkNanos(offset % 7 * NbdRequestProcessor.HANDOFF_DELAY_NANOS / 2);
+      LockSupport.parkNanos(offset % 7 * IoLoopGroup.TICK.toNanos() / 2);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.nbd.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.aio.NativeBuffer;
 import io.lumeo.nbd.GatedDevice;
 import io.lumeo.nbd.RawNbdClient;
 import io.lumeo.nbd.RawNbdClient.SimpleReply;
@@ -10,8 +11,6 @@ import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import java.io.IOException;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -31,7 +30,6 @@ class NoMemoryTest {
   /// Memory that can run out.
   private static final class ScarceMemory implements IntFunction<NativeBuffer> {
     final AtomicInteger refusals = new AtomicInteger();
-    final Queue<Integer> grants = new ConcurrentLinkedQueue<>();
     volatile boolean isOut;
 
     @Override
@@ -40,7 +38,6 @@ class NoMemoryTest {
         refusals.incrementAndGet();
         throw new OutOfMemoryError("none left for the test");
       }
-      grants.add(sizeBytes);
       return new NativeBuffer(sizeBytes);
     }
   }
@@ -106,7 +103,7 @@ class NoMemoryTest {
   void aWriteThroughFailsAlone() throws IOException {
     try (var client = served()) {
       memory.isOut = true;
-      client.write(NbdProtocol.CMD_FLAG_FUA, 1, MIB, new byte[4096]);
+      client.write(NbdProtocol.CMD_FLAG_FUA, 1, MIB, new byte[16384]);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(NbdError.ENOMEM.code(), 1));
       assertNothingIsInFlight();
 
@@ -118,21 +115,7 @@ class NoMemoryTest {
   }
 
   @Test
-  void readerContinuesWithoutAHandoffBuffer() throws Exception {
-    try (var client = served()) {
-      memory.isOut = true;
-      client.write(0, 1, 0, new byte[4096]);
-      device.awaitWaiting(1);
-      fixture.await(_ -> memory.refusals.get() > 1);
-      device.release(1);
-      assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
-      assertNothingIsInFlight();
-    }
-    fixture.await(statistics -> statistics.connections() == 0);
-  }
-
-  @Test
-  void readerContinuesWithoutAHandoffThread() throws Exception {
+  void loopContinuesWithoutAHandoffThread() throws Exception {
     try (var client = served()) {
       threads.isOut = true;
       client.write(0, 1, 0, new byte[4096]);
@@ -149,7 +132,7 @@ class NoMemoryTest {
   }
 
   @Test
-  void readerHandsOffOnceAThreadIsAvailable() throws Exception {
+  void loopHandsOffOnceAThreadIsAvailable() throws Exception {
     try (var client = served()) {
       threads.isOut = true;
       client.write(0, 1, 0, new byte[4096]);
@@ -166,26 +149,15 @@ class NoMemoryTest {
     fixture.await(statistics -> statistics.connections() == 0);
   }
 
-  /// A rejected connection would otherwise leak the budget of a large buffer.
   @Test
-  void connectionsThatFoundNoMemoryTakeNoneFromLaterOnes() throws IOException {
+  void connectionWaitsForAReceiveBuffer() throws IOException {
     memory.isOut = true;
-    for (long i = 0;
-        i < NbdServerContext.LARGE_STREAMS_BYTES / NbdServerContext.LARGE_STREAM_BYTES;
-        i++) {
-      try (var client = RawNbdClient.negotiating(fixture.address())) {
-        client.go("disk");
-        client.assertDisconnected();
-      }
-    }
-    memory.isOut = false;
     try (var client = fixture.simple()) {
       client.write(0, 1, MIB, new byte[4096]);
-      assertThat(client.simpleReply().error()).isZero();
-      assertThat(memory.grants)
-          .contains(NativeBufferPool.sizeBytes(NbdServerContext.LARGE_STREAM_BYTES));
-      // The server hangs up first and closes the export afterwards.
-      fixture.await(_ -> fixture.exports.openCount() == 1);
+      fixture.await(_ -> memory.refusals.get() > 1);
+
+      memory.isOut = false;
+      assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
     }
   }
 

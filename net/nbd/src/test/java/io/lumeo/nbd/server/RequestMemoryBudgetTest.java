@@ -14,7 +14,7 @@ class RequestMemoryBudgetTest {
     assertThat(budget.usedBytes()).isEqualTo(10);
     assertThat(budget.tryAcquire(0)).isTrue();
     budget.release(6);
-    assertThat(budget.isAvailable(6)).isTrue();
-    assertThat(budget.isAvailable(7)).isFalse();
+    assertThat(budget.tryAcquire(7)).isFalse();
+    assertThat(budget.tryAcquire(6)).isTrue();
   }
 }

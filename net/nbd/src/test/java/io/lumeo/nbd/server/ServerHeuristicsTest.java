@@ -2,6 +2,8 @@ package io.lumeo.nbd.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.NativeBuffer;
+import io.lumeo.block.aio.NativeBufferPool;
 import org.junit.jupiter.api.Test;
 
 class ServerHeuristicsTest {
@@ -12,17 +14,18 @@ class ServerHeuristicsTest {
     for (int read = 0; read < 10_000; read++) {
       if (search.isDue()) {
         searches++;
+        search.record(false);
       }
     }
     assertThat(searches).isBetween(30, 60);
     while (!search.isDue()) {}
-    search.onHoleFound();
+    search.record(true);
     assertThat(search.isDue()).isTrue();
   }
 
   @Test
   void readsAreSlowUntilSomeWereFast() {
-    var pace = new ReadLatencyEstimator();
+    var pace = new LatencyEstimator();
     assertThat(pace.isFast()).isFalse();
     for (int i = 0; i < 30; i++) {
       pace.record(2_000);

@@ -1,4 +1,4 @@
-package io.lumeo.nbd.server;
+package io.lumeo.block.aio;
 
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
@@ -10,7 +10,7 @@ import java.util.function.IntFunction;
 /// Allocating native memory zeroes it, which for a large request costs as much as the request
 /// itself. Buffers are reused in LIFO order, because the last one is still in the CPU cache.
 public final class NativeBufferPool {
-  static final int MARGIN_BYTES = 4096;
+  public static final int MARGIN_BYTES = 4096;
 
   private static final int MIN_SHIFT = 12;
 
@@ -21,7 +21,7 @@ public final class NativeBufferPool {
   private final IntFunction<NativeBuffer> allocator;
 
   /// @param allocator allocates a buffer of the given size, or throws
-  NativeBufferPool(long maxIdleBytes, IntFunction<NativeBuffer> allocator) {
+  public NativeBufferPool(long maxIdleBytes, IntFunction<NativeBuffer> allocator) {
     this.maxIdleBytes = maxIdleBytes;
     this.allocator = allocator;
   }
@@ -34,7 +34,7 @@ public final class NativeBufferPool {
   /// Returns a buffer of at least `lengthBytes` with undefined content.
   ///
   /// @throws OutOfMemoryError if allocation fails; the counters are then unchanged
-  NativeBuffer acquire(int lengthBytes) {
+  public NativeBuffer acquire(int lengthBytes) {
     var buffer = idle[sizeClass(lengthBytes)].pollFirst();
     if (buffer == null) {
       buffer = allocator.apply(sizeBytes(lengthBytes));
@@ -46,7 +46,7 @@ public final class NativeBufferPool {
   }
 
   /// Returns a buffer to the pool. It must not be used afterwards.
-  void release(NativeBuffer buffer) {
+  public void release(NativeBuffer buffer) {
     heldBytes.addAndGet(-buffer.sizeBytes());
     if (idleBytes.addAndGet(buffer.sizeBytes()) > maxIdleBytes) {
       idleBytes.addAndGet(-buffer.sizeBytes());
@@ -56,12 +56,12 @@ public final class NativeBufferPool {
   }
 
   /// The total size of idle buffers.
-  long idleBytes() {
+  public long idleBytes() {
     return idleBytes.get();
   }
 
   /// The total size of buffers in use.
-  long heldBytes() {
+  public long heldBytes() {
     return heldBytes.get();
   }
 

@@ -1,4 +1,4 @@
-package io.lumeo.thin;
+package io.lumeo.thin.repair;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
@@ -7,12 +7,12 @@ import java.util.BitSet;
 
 /// A map of the holes in a pool's data file. Freed blocks are punched, so a root that maps holes is
 /// likely older than one that does not.
-public final class DataHoleMap {
+final class DataHoleMap {
   /// The blocks that contain data. Empty if the device reports none.
   private final BitSet written = new BitSet();
 
   /// Builds the map from the device's extents, without reading data.
-  public DataHoleMap(BlockDevice data, long blockBytes) throws IOException {
+  DataHoleMap(BlockDevice data, long blockBytes) throws IOException {
     if (data.sizeBytes() > 0 && data.sizeBytes() / blockBytes < Integer.MAX_VALUE) {
       data.extents(
           0,
@@ -29,7 +29,7 @@ public final class DataHoleMap {
 
   /// Counts the holes among `count` blocks starting at `first`. Returns 0 for an entirely sparse
   /// file, which gives no evidence about any root.
-  public long countHoles(long first, long count) {
+  long countHoles(long first, long count) {
     if (written.isEmpty()) {
       return 0;
     }

@@ -1,4 +1,4 @@
-package io.lumeo.nbd.server;
+package io.lumeo.block.aio;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -21,11 +21,11 @@ public final class NativeBuffer {
     return segment;
   }
 
-  MemorySegment slice(long from, long lengthBytes) {
+  public MemorySegment slice(long from, long lengthBytes) {
     return segment.asSlice(from, lengthBytes);
   }
 
-  int sizeBytes() {
+  public int sizeBytes() {
     return bytes.capacity();
   }
 
