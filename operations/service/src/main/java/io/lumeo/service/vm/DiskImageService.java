@@ -98,6 +98,7 @@ public record DiskImageService(LocalServiceContext context) {
             image.sizeBytes(),
             range -> report(progress, "verify", range, image.sizeBytes()),
             address -> List.of("compare", "-F", "raw", image.qemuName(), address));
+        image.requireUnchanged(file);
         changes.applyOrThrow(system, new Change.CompleteCopy(copy));
         var tags =
             target.pool().supports(StorageCapability.HOST_ENCRYPTION)

@@ -19,6 +19,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param file the path of a [PinnedFile]
 /// @param sizeBytes the size of its disk, in whole sectors
-record SourceImage(Path file, ImportFormat format, long sizeBytes) {
+/// @param changedAt its `ctime` before it was checked
+record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime changedAt) {
   /// From QEMU's `docs/interop/qcow2.txt`; big-endian. The last field exists from version 3.
   private static final StructLayout QCOW2_HEADER =
       MemoryLayout.structLayout(
@@ -78,6 +80,7 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes) {
   /// @param name the file's name in messages
   static SourceImage of(PinnedFile pinned, Path name, ImportOptions options) throws IOException {
     var file = pinned.path();
+    var changedAt = changeTimeOf(file);
     if (options.verbatim() && options.format() != null && options.format() != ImportFormat.RAW) {
       throw invalid(
           name, "cannot be imported both verbatim and as " + options.format().extension());
@@ -101,7 +104,20 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes) {
       throw invalid(name, "is empty or has an invalid size; check that it is complete");
     }
     long sectors = Math.ceilDiv(bytes, BlockDevice.SECTOR_BYTES);
-    return new SourceImage(file, format, sectors * BlockDevice.SECTOR_BYTES);
+    return new SourceImage(file, format, sectors * BlockDevice.SECTOR_BYTES, changedAt);
+  }
+
+  /// Checks that what has been read is one state of the file, and the one whose header was checked.
+  void requireUnchanged(Path name) throws IOException {
+    if (!changeTimeOf(file).equals(changedAt)) {
+      throw new StorageException.Busy(
+          "%s was modified during the import, so nothing was created; stop the program that writes it"
+              .formatted(name));
+    }
+  }
+
+  private static FileTime changeTimeOf(Path file) throws IOException {
+    return (FileTime) Files.getAttribute(file, "unix:ctime");
   }
 
   /// Returns the format that the option or the extension names, if the content agrees. Without
