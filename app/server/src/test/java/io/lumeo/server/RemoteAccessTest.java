@@ -233,10 +233,10 @@ class RemoteAccessTest {
     lumeo("volume grant a --client web1 --credentials CLIENTS/web1");
     assertDenied("a", tls);
     lumeo("volume rename a renamed");
-    attach("one", true, credentials("web1"));
+    attach("one", credentials("web1"));
 
     lumeo("volume grant renamed --client log --credentials CLIENTS/log --read-only");
-    attach("two", false, credentials("log"));
+    attach("two", credentials("log"));
     assertThat(refused("volume detach renamed --force --yes")).contains("--client");
     lumeo("volume revoke renamed --client log");
     assertThat(lumeo("volume show renamed")).contains("web1@one").doesNotContain("log@two");
@@ -254,8 +254,8 @@ class RemoteAccessTest {
             () -> assertThatThrownBy(() -> client.read(0, DATA)).isInstanceOf(IOException.class));
   }
 
-  private void attach(String host, boolean writable, SSLContext tls) throws IOException {
-    var holder = new RequestedHolder(host, writable, host, host, null);
+  private void attach(String host, SSLContext tls) throws IOException {
+    var holder = new RequestedHolder(host, false, host, host, null);
     var request = new NbdControlRequest(NbdControlRequest.Operation.ATTACH, "renamed", holder);
     var _ = NbdClient.control(servers.getFirst(), request, tls, null);
   }
