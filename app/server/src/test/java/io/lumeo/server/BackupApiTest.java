@@ -247,7 +247,7 @@ class BackupApiTest {
         .startsWith("repositories/vault/snapshots/");
     assertThat(server.own("DELETE", task, "").body()).contains("pause the policy");
 
-    Files.move(vault, directory.resolve("unmounted"));
+    Files.move(vault, server.repositoryAddress("unmounted"));
     // A second run within the same second takes no snapshot.
     await()
         .until(() -> {
