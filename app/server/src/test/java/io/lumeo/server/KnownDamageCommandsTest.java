@@ -10,6 +10,7 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -80,6 +81,32 @@ class KnownDamageCommandsTest {
 
     succeed("snapshot create photos@tuesday");
     assertThat(run("doctor -o json").output()).doesNotContain("snapshot-freeze-failed");
+  }
+
+  @Test
+  void everyListMarksDamagedAndSalvagedData() throws IOException {
+    succeed("snapshot create photos@sunday");
+    succeed("snapshot create photos@monday");
+    assertThat(succeed("volume list") + succeed("snapshot list")).doesNotContain("damaged");
+    assertThat(succeed("volume list -o json")).containsIgnoringWhitespaces("\"isDamaged\":false");
+    damageFirstPage();
+    assertThat(run("pool scrub").exitCode()).isEqualTo(14);
+    assertThat(run("snapshot copy photos@monday DIR/copies --salvage").exitCode()).isEqualTo(14);
+
+    for (var list : List.of("volume list", "snapshot list", "volume show photos")) {
+      assertThat(succeed(list)).as(list).containsPattern("(?m)[ ,]damaged *$");
+      assertThat(succeed(list + " -o json")).containsIgnoringWhitespaces("\"isDamaged\":true");
+    }
+    assertThat(LumeoInProcess.run("snapshot list --dir DIR/copies", directory).output())
+        .contains("salvaged,damaged");
+    succeed("snapshot delete photos@sunday");
+    assertThat(succeed("trash list")).contains("snapshot (damaged)");
+  }
+
+  private void damageFirstPage() throws IOException {
+    try (var data = new RandomAccessFile(directory.resolve("pool/pool.data").toFile(), "rw")) {
+      data.writeBytes("rotten");
+    }
   }
 
   private LumeoProcess.Outcome run(String command) {

@@ -16,6 +16,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeTags;
@@ -162,7 +163,11 @@ final class HostInventoryCommands {
         Column.text("ORIGIN", volume -> origin(inventory, volume)),
         Column.text("CONTENT", HostInventoryCommands::content),
         Column.text("STATE", HostInventoryCommands::state),
-        Column.text("TAGS", volume -> String.join(",", VolumeTags.forDisplay(volume.tags()))),
+        Column.text(
+            "TAGS",
+            volume ->
+                String.join(
+                    ",", VolumeTags.forDisplay(volume.tags(), VolumeDamage.isDamaged(volume)))),
         Column.text("CREATED", Volume::createdAt).ifWide(),
         Column.text("UUID", Volume::uuid).ifWide());
   }

@@ -67,6 +67,7 @@ final class VolumeListPrinter {
           columns(
               rows,
               hasSnapshots,
+              Column.text("KIND", VolumeListRow::kind),
               Column.text("CREATED", row -> seconds(row.createdAt())),
               Column.text("TAGS", row -> String.join(",", tagsAndHolders(row))));
       if (rows.stream().anyMatch(row -> !row.mountPoints().isEmpty())) {
@@ -115,6 +116,7 @@ final class VolumeListPrinter {
         columns(
             rows,
             false,
+            Column.text("KIND", row -> row.kind() + (row.isDamaged() ? " (damaged)" : "")),
             Column.text("UNTIL", VolumeListRow::until),
             Column.text("IN THE TRASH AS", VolumeListRow::name).ifWide());
     session.printer(options).list(rows, columns);
@@ -132,6 +134,7 @@ final class VolumeListPrinter {
   private List<Column<VolumeListRow>> columns(
       List<VolumeListRow> rows,
       boolean hasSnapshots,
+      Column<VolumeListRow> kind,
       Column<VolumeListRow> time,
       Column<VolumeListRow> last) {
     var reserved =
@@ -140,7 +143,7 @@ final class VolumeListPrinter {
     return new ArrayList<>(
         List.of(
             Column.text("NAME", VolumeListRow::address),
-            Column.text("KIND", VolumeListRow::kind),
+            kind,
             Column.number("SIZE", row -> size(row.sizeBytes())),
             Column.number("USED", row -> size(row.space().usedBytes())),
             rows.stream().anyMatch(row -> row.space().reservedBytes() > 0)
@@ -173,13 +176,15 @@ final class VolumeListPrinter {
         minutes -> minutes > 0 ? HumanFormat.duration(Duration.ofMinutes(minutes)) : "<1 min");
   }
 
-  private List<String> shown(List<String> tags) {
-    return options.output().isHumanReadable() ? VolumeTags.forDisplay(tags) : tags;
+  private List<String> shown(VolumeListRow row) {
+    return options.output().isHumanReadable()
+        ? VolumeTags.forDisplay(row.tags(), row.isDamaged())
+        : row.tags();
   }
 
   /// A mount on this host has its own column.
   private List<String> tagsAndHolders(VolumeListRow row) {
-    var all = new ArrayList<>(shown(row.tags()));
+    var all = new ArrayList<>(shown(row));
     var holders = row.holders();
     if (holders != null
         && options.output().isHumanReadable()

@@ -177,7 +177,7 @@ public record VolumeView(
           facts == null ? List.of() : List.copyOf(facts.holds()),
           volume.isIncompleteCopy(),
           volume.tags().contains(VolumeTags.DIVERGED),
-          !VolumeDamage.rangesOf(volume).isEmpty() || volume.tags().contains(VolumeTags.SALVAGED),
+          VolumeDamage.isDamaged(volume),
           volume.isSnapshot() && volume.tags().contains(VolumeTags.CRASH_CONSISTENT),
           VolumeTags.lastBackupIn(volume.tags()).orElse(null));
     }

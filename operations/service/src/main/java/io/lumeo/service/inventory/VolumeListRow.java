@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param mountProblem why the mount is waiting or has failed, or null
 /// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
 ///   the trash; null for a snapshot, or if unknown
+/// @param isDamaged whether some of its data is known to be wrong or unreadable, or it was salvaged
 /// @param holders descriptions of its mounts, guests and nodes; null if it has none
 public record VolumeListRow(
     String name,
@@ -52,4 +53,5 @@ public record VolumeListRow(
     @Nullable Long fileSystemUsedBytes,
     @Nullable Long snapshotsBytes,
     VolumeSpace space,
+    boolean isDamaged,
     @OmitIfNull @Nullable List<String> holders) {}

@@ -20,6 +20,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolContents;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -345,7 +346,8 @@ public final class VolumeLister {
     var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(row));
     fields.remove("until");
     if (isForPeople) {
-      fields.put("tags", VolumeTags.forDisplay(row.tags()));
+      fields.put("tags", VolumeTags.forDisplay(row.tags(), row.isDamaged()));
+      fields.remove("isDamaged");
       fields.replace("properties", row.properties().toString());
     }
     var mapped = row.mappedBytes();
@@ -514,6 +516,7 @@ public final class VolumeLister {
         usage == null ? null : usage.usedBytes(),
         count == null ? null : count.snapshotsBytes(),
         ExclusiveSizeCache.spaceOf(inventory, volume, count),
+        VolumeDamage.isDamaged(volume),
         volume.holders().isEmpty()
             ? null
             : volume.holders().stream().map(VolumeHolder::describe).toList());

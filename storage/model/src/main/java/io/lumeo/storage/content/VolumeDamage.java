@@ -3,6 +3,7 @@ package io.lumeo.storage.content;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,11 @@ public record VolumeDamage(VolumeRange range, @Nullable String lostWith) {
   /// All known damage of a volume, merged and in ascending order.
   public static List<VolumeRange> rangesOf(Volume volume) {
     return VolumeRange.union(DamageMark.ranges(DamageMark.in(volume.tags())), ranges(of(volume)));
+  }
+
+  /// Whether lists mark a volume as damaged: it has known damage, or was salvaged from such data.
+  public static boolean isDamaged(Volume volume) {
+    return volume.tags().contains(VolumeTags.SALVAGED) || !rangesOf(volume).isEmpty();
   }
 
   /// The ranges whose reads fail, merged and in ascending order.

@@ -527,7 +527,14 @@ public final class VolumeTags {
   /// Formats tags for listings: user tags and grants, then the policy and holds. Other internal
   /// tags are omitted.
   public static List<String> forDisplay(Collection<String> tags) {
-    if (tags.isEmpty()) {
+    return forDisplay(tags, false);
+  }
+
+  /// Formats tags for listings, including damage that no tag records.
+  ///
+  /// @param isDamaged see [io.lumeo.storage.content.VolumeDamage#isDamaged]
+  public static List<String> forDisplay(Collection<String> tags, boolean isDamaged) {
+    if (tags.isEmpty() && !isDamaged) {
       return List.of();
     }
     var shown = new ArrayList<String>();
@@ -557,7 +564,7 @@ public final class VolumeTags {
     if (tags.contains(FREEZE_FAILED)) {
       shown.add("freeze failed");
     }
-    if (!DamageMark.in(tags).isEmpty()) {
+    if (isDamaged || !DamageMark.in(tags).isEmpty()) {
       shown.add("damaged");
     }
     return List.copyOf(shown);
