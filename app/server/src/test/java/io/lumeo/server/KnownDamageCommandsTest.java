@@ -103,6 +103,22 @@ class KnownDamageCommandsTest {
     assertThat(succeed("trash list")).contains("snapshot (damaged)");
   }
 
+  @Test
+  void volumeFromSalvagedBackupIsMarkedAndItsLostRangesAreListed() throws IOException {
+    succeed("snapshot create photos@monday");
+    damageFirstPage();
+    assertThat(run("backup create photos@monday DIR/repository --salvage").exitCode())
+        .isEqualTo(14);
+
+    var restored = run("backup restore DIR/repository photos@latest --salvage --to rest");
+
+    assertThat(restored.exitCode()).as(restored.output()).isEqualTo(14);
+    assertThat(restored.output()).contains("4 KiB lost in 1 range", "0-4095 (4 KiB)");
+    assertThat(succeed("volume list")).containsPattern("(?m)^rest .* salvaged,damaged");
+    succeed("volume set rest --remove-tag " + VolumeTags.SALVAGED);
+    assertThat(succeed("volume list")).doesNotContain("salvaged,damaged");
+  }
+
   private void damageFirstPage() throws IOException {
     try (var data = new RandomAccessFile(directory.resolve("pool/pool.data").toFile(), "rw")) {
       data.writeBytes("rotten");

@@ -15,6 +15,7 @@ import io.lumeo.service.environment.HostConnector;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.InMemoryStorageSystem;
@@ -171,6 +172,16 @@ class ThirdPartyDriverTest {
         "POST",
         RACK + "/volumes",
         "{\"name\": \"secret\", \"pool\": \"upper\", \"sizeBytes\": 8388608, \"encrypted\": true}");
+  }
+
+  @Test
+  void salvagedVolumeStaysMarkedWhenItMoves() {
+    lumeo("volume set rack:books --add-tag " + VolumeTags.SALVAGED);
+    lumeo("migration start rack:books rack:lower");
+    lumeo("migration finish rack:books");
+
+    assertThat(rack().contents().volume("lower/books").orElseThrow().tags())
+        .contains(VolumeTags.SALVAGED);
   }
 
   @Test

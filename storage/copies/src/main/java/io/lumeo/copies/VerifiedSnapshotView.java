@@ -19,7 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A storage system that compares what it reads from one snapshot with the [BlockChecksums] of all
@@ -63,29 +63,22 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
   /// A transfer that accepts wrong data.
   public interface Salvage<T> {
     /// Reads the snapshot from `source`.
-    T from(StorageSystem source) throws IOException;
+    ///
+    /// @param wrong the ranges read so far that differ from their earlier checksums
+    T from(StorageSystem source, Supplier<List<VolumeRange>> wrong) throws IOException;
   }
 
   /// Like [#transfer], but passes on the blocks that differ from their earlier checksums.
-  ///
-  /// @param wrong receives their ranges
   public static <T> T salvage(
-      StorageSystem system,
-      Inventory inventory,
-      Volume snapshot,
-      Path state,
-      Consumer<List<VolumeRange>> wrong,
-      Salvage<T> transfer)
+      StorageSystem system, Inventory inventory, Volume snapshot, Path state, Salvage<T> transfer)
       throws IOException {
     if (!lacksChecksums(inventory, snapshot)) {
-      return transfer.from(system);
+      return transfer.from(system, List::of);
     }
 
     var view = new VerifiedSnapshotView(system, snapshot, state, _ -> {}, true);
     try {
-      var result = transfer.from(view);
-      wrong.accept(view.damage());
-      return result;
+      return transfer.from(view, view::damage);
     } finally {
       view.closeChecksums();
     }

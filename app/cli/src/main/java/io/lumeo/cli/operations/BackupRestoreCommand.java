@@ -293,7 +293,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private void printLost(Record report, String name, List<VolumeRange> lost) {
     printSteps(
         report,
-        "These bytes of %s are lost and read as zeroes; check its file system:".formatted(name),
+        "These bytes of %s are lost, and have zeroes or wrong data; check its file system:"
+            .formatted(name),
         lost.stream()
             .map(range ->
                 "%d-%d (%s)"

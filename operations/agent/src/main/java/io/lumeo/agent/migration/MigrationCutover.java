@@ -312,6 +312,9 @@ public final class MigrationCutover {
       throws StorageException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
+    if (old.tags().contains(VolumeTags.SALVAGED)) {
+      tags.add(VolumeTags.SALVAGED);
+    }
     var clone =
         new Change.CreateClone(
             copy, migration.draftName(targetState), false, tags, VolumeSettings.NONE, null);

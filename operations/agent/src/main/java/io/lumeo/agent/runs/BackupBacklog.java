@@ -170,7 +170,8 @@ record BackupBacklog(BackupDestination destination) {
             settings().id(),
             retention.orElse(null),
             null,
-            groupOf(snapshot).orElse(null));
+            groupOf(snapshot).orElse(null),
+            List::of);
     var done =
         destination
             .run()

@@ -66,7 +66,7 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param snapshot the restored snapshot, if no volume was created from it; null in a dry run
   /// @param volume the name of the new volume; null if none was created
-  /// @param lost the ranges that a salvage could not restore, which read as zeroes
+  /// @param lost the ranges that a salvage could not restore, which have zeroes or wrong data
   public record RestoreReport(
       List<OperationResult> results,
       @Nullable StorageAddress snapshot,

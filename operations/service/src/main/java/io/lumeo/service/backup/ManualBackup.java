@@ -15,10 +15,12 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.storage.content.VolumeRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +60,10 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
         var source = snapshots.take(results);
         var transfer =
             SalvageTransfer.run(
-                context, source, salvage, snapshot -> upload(audit, snapshot, retention));
+                context,
+                source,
+                salvage,
+                (snapshot, lost) -> upload(audit, snapshot, retention, lost));
         var done = transfer.result();
         results.add(source.done(BackupRun.summarize(session.repository(), done)));
         results.addAll(transfer.damageResults(source));
@@ -90,7 +95,10 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
   }
 
   private SnapshotUploader.UploadResult upload(
-      SnapshotCopyRun audit, ResolvedSnapshot source, @Nullable ObjectLockRequest retention)
+      SnapshotCopyRun audit,
+      ResolvedSnapshot source,
+      @Nullable ObjectLockRequest retention,
+      Supplier<List<VolumeRange>> lost)
       throws IOException {
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       context.requester().setAudited(true);
@@ -100,7 +108,8 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
               source.inventory(),
               source.snapshot(),
               session,
-              new SnapshotUploader.UploadOptions(source.snapshot().name(), null, retention),
+              new SnapshotUploader.UploadOptions(source.snapshot().name(), null, retention)
+                  .withLost(lost),
               progress);
     }
   }

@@ -12,8 +12,8 @@ import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Runs a copy or a backup, and salvages the snapshot if it turns out to be damaged. An intact one
 /// is transferred as usual.
@@ -22,7 +22,10 @@ import java.util.List;
 /// @param damage the ranges that have zeroes or wrong data in the result; empty if it is exact
 record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
   interface Transfer<T> {
-    T of(ResolvedSnapshot source) throws IOException;
+    /// Transfers a snapshot.
+    ///
+    /// @param damage the ranges that have been found damaged so far
+    T of(ResolvedSnapshot source, Supplier<List<VolumeRange>> damage) throws IOException;
   }
 
   /// @param salvages false to fail instead, with the advice to salvage
@@ -30,7 +33,7 @@ record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
       ServiceContext context, ResolvedSnapshot source, boolean salvages, Transfer<T> transfer)
       throws IOException {
     try {
-      return new SalvageTransfer<>(transfer.of(source), List.of());
+      return new SalvageTransfer<>(transfer.of(source, List::of), List.of());
     } catch (StorageException.CommandFailed | StorageException.Unavailable failure) {
       var snapshot = current(source, failure);
       if (!salvages) {
@@ -41,21 +44,23 @@ record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
         throw failure;
       }
       context.warn("salvaging after this error: " + failure.problem().detail());
-      var wrong = new ArrayList<VolumeRange>();
-      var salvaged =
-          VerifiedSnapshotView.salvage(
-              source.host().system(),
-              source.names().inventory(),
-              snapshot,
-              context.stateDirectory(source.system()),
-              wrong::addAll,
-              system -> salvage(source, new SalvagedSnapshotView(system, snapshot), transfer));
-      return new SalvageTransfer<>(salvaged.result, VolumeRange.union(salvaged.damage, wrong));
+      return VerifiedSnapshotView.salvage(
+          source.host().system(),
+          source.names().inventory(),
+          snapshot,
+          context.stateDirectory(source.system()),
+          (system, wrong) ->
+              salvage(source, new SalvagedSnapshotView(system, snapshot), wrong, transfer));
     }
   }
 
   private static <T> SalvageTransfer<T> salvage(
-      ResolvedSnapshot source, SalvagedSnapshotView view, Transfer<T> transfer) throws IOException {
+      ResolvedSnapshot source,
+      SalvagedSnapshotView view,
+      Supplier<List<VolumeRange>> wrong,
+      Transfer<T> transfer)
+      throws IOException {
+    Supplier<List<VolumeRange>> damage = () -> VolumeRange.union(view.damage(), wrong.get());
     var result =
         transfer.of(
             new ResolvedSnapshot(
@@ -63,8 +68,9 @@ record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
                 source.configuration(),
                 new VolumeNameResolver(view.inventory()),
                 view.snapshot(),
-                source.name()));
-    return new SalvageTransfer<>(result, view.damage());
+                source.name()),
+            damage);
+    return new SalvageTransfer<>(result, damage.get());
   }
 
   /// One row for each damaged range.

@@ -97,7 +97,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
                 context,
                 source,
                 salvage,
-                snapshot ->
+                (snapshot, _) ->
                     transfer(run(workspace), job(snapshot, target, holder, name), verified));
         var copied = transfer.result();
         results.add(source.done(SnapshotCopyRun.summarize(job, copied)));

@@ -73,6 +73,7 @@ public final class BackupImage {
                   bytes,
                   UnitFormat.SECTOR_BYTES,
                   null,
+                  null,
                   null);
           var table = SlotTable.fromContent(metadata.layout(), content);
           if (table.isPresent()) {

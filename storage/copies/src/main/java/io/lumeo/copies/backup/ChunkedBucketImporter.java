@@ -60,6 +60,7 @@ public final class ChunkedBucketImporter {
               layout.blobBytes(),
               manifest.sectorBytes(),
               null,
+              null,
               null);
       var saved =
           writer.commit(

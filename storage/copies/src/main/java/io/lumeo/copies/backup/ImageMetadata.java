@@ -2,6 +2,8 @@ package io.lumeo.copies.backup;
 
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.storage.content.VolumeRange;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The content of `lumeo.json`, the second file of a backup.
@@ -11,15 +13,21 @@ import org.jspecify.annotations.Nullable;
 /// @param unmodifiedBytes the total length of the snapshot's unmodified ranges, if they covered all
 ///   its data; otherwise null. While that total stays the same, the snapshot equals the backup
 /// @param luksHeaderBytes null unless the volume is encrypted by its clients
+/// @param lost the ranges of a salvaged backup that have zeroes or wrong data, ascending and
+///   disjoint; null if there are none, or they are unknown
 record ImageMetadata(
     int format,
     long sizeBytes,
     int blobBytes,
     int sectorBytes,
     @Nullable Long unmodifiedBytes,
-    @OmitIfNull @Nullable Integer luksHeaderBytes) {
+    @OmitIfNull @Nullable Integer luksHeaderBytes,
+    @OmitIfNull @Nullable List<VolumeRange> lost) {
   static final String FILE = "lumeo.json";
   static final int FORMAT = 1;
+
+  /// The file is one blob. More ranges than this count as unknown.
+  static final int MAX_LOST_RANGES = 100_000;
 
   ImageMetadata {
     if (format != FORMAT) {

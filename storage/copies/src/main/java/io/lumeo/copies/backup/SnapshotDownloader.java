@@ -35,6 +35,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -81,7 +82,8 @@ public final class SnapshotDownloader {
 
   /// A restored snapshot, and what it lacks.
   ///
-  /// @param lost the ranges that could not be restored, which read as zeroes
+  /// @param lost the ranges that could not be restored, or were lost before the backup. They have
+  ///   zeroes or wrong data
   /// @param isExact false if anything is lost, even if the ranges are unknown
   public record RestoredSnapshot(
       SnapshotCopyResult snapshot, List<VolumeRange> lost, boolean isExact) {}
@@ -253,7 +255,9 @@ public final class SnapshotDownloader {
       var damage = backup.damage();
       var lost =
           VolumeRange.union(
-              layout.rangesOf(lostSlots), damage == null ? List.of() : damage.ranges());
+              VolumeRange.union(
+                  layout.rangesOf(lostSlots), damage == null ? List.of() : damage.ranges()),
+              Objects.requireNonNullElse(image.metadata().lost(), List.of()));
       boolean isExact = lost.isEmpty() && backup.defect().isEmpty();
       if (isExact && !restored.unchanged()) {
         applier.applyOrThrow(

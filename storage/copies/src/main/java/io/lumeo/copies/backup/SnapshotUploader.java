@@ -30,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,21 +56,28 @@ public final class SnapshotUploader {
   /// @param retention the Object Lock to set on everything that the backup needs; or null
   /// @param provenance null for a backup of the data alone, which no installation owns
   /// @param group see [VolumeBackup#group]
+  /// @param lost the ranges that a salvage has lost; called when the snapshot has been read
   public record UploadOptions(
       String name,
       @Nullable String policy,
       @Nullable ObjectLockRequest retention,
       @Nullable Provenance provenance,
-      @Nullable BackupGroup group) {
+      @Nullable BackupGroup group,
+      Supplier<List<VolumeRange>> lost) {
     /// The options without a provenance.
     public UploadOptions(
         String name, @Nullable String policy, @Nullable ObjectLockRequest retention) {
-      this(name, policy, retention, null, null);
+      this(name, policy, retention, null, null, List::of);
     }
 
     /// Returns a copy with another provenance.
     public UploadOptions withProvenance(@Nullable Provenance provenance) {
-      return new UploadOptions(name, policy, retention, provenance, group);
+      return new UploadOptions(name, policy, retention, provenance, group, lost);
+    }
+
+    /// Returns a copy for a salvage.
+    public UploadOptions withLost(Supplier<List<VolumeRange>> lost) {
+      return new UploadOptions(name, policy, retention, provenance, group, lost);
     }
   }
 
@@ -172,7 +180,7 @@ public final class SnapshotUploader {
       var volume = VolumeBackup.sanitizeName(SnapshotCopier.volumeName(inventory, snapshot));
       var saved =
           writer.commit(
-              saveTree(writer, plan, volume, provenance),
+              saveTree(writer, plan, volume, provenance, options.lost().get()),
               SnapshotCopier.takenAt(snapshot),
               hostOf(source),
               "/" + volume + BackupImage.SUFFIX,
@@ -323,7 +331,11 @@ public final class SnapshotUploader {
   }
 
   private ResticId saveTree(
-      SnapshotWriter writer, UploadPlan plan, String volume, @Nullable Provenance provenance)
+      SnapshotWriter writer,
+      UploadPlan plan,
+      String volume,
+      @Nullable Provenance provenance,
+      List<VolumeRange> lost)
       throws StorageException {
     var layout = plan.table().layout();
     var metadata =
@@ -333,7 +345,8 @@ public final class SnapshotUploader {
             layout.blobBytes(),
             SectorSizes.ofContent(source, snapshot),
             plan.unmodifiedBytes(),
-            VolumeTags.luksHeaderBytesIn(snapshot.tags()).orElse(null));
+            VolumeTags.luksHeaderBytesIn(snapshot.tags()).orElse(null),
+            lost.isEmpty() || lost.size() > ImageMetadata.MAX_LOST_RANGES ? null : lost);
     var files = new ArrayList<>(BackupImage.saveFiles(writer, volume, plan.table(), metadata));
     if (provenance != null) {
       files.add(provenance.manifest().save(writer));

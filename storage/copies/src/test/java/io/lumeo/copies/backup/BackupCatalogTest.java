@@ -133,7 +133,8 @@ class BackupCatalogTest {
                     null,
                     null,
                     new SnapshotUploader.Provenance(version, manifest, _ -> true),
-                    null),
+                    null,
+                    List::of),
                 BackupFixture.APPLIER,
                 BackupFixture.QUIET)
             .backup();

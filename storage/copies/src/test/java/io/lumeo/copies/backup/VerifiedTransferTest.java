@@ -143,11 +143,12 @@ class VerifiedTransferTest {
             it.host.contents(),
             snapshot,
             state,
-            found::addAll,
-            source -> {
+            (source, wrong) -> {
               var all = List.of(new VolumeRange(0, MIB));
               try (var channel = source.data().open(snapshot.uuid(), all, false)) {
-                return channel.read(0, (int) MIB);
+                var read = channel.read(0, (int) MIB);
+                found.addAll(wrong.get());
+                return read;
               }
             });
 

@@ -61,7 +61,9 @@ public final class VolumeTags {
   /// Marks a snapshot that a recovery needs only until it has restored all volumes.
   public static final String RECOVERY_BASE = "lumeo.recovery-base";
 
-  /// Marks the copy of a damaged snapshot, which has zeroes for what was unreadable.
+  /// Marks the copy of a damaged snapshot, which has zeroes for what was unreadable, and its
+  /// clones. A clone's snapshots do not inherit it: that volume could then never have a good
+  /// backup.
   public static final String SALVAGED = "lumeo.salvaged";
 
   private static final String BACKUP = "lumeo.backup=";

@@ -482,6 +482,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
                 : change.settings().encode(PropertyTags.encode(change.tags(), kept)));
     tags.addAll(change.tags());
     tags.add(VolumeTags.CLONE);
+    if (volume(change.source()).tags().contains(VolumeTags.SALVAGED)) {
+      tags.add(VolumeTags.SALVAGED);
+    }
     return claim(change.name(), null, null, tags);
   }
 
