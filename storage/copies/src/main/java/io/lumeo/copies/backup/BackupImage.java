@@ -53,7 +53,11 @@ public final class BackupImage {
       ResticRepository repository, VolumeBackup marked, ProgressMonitor progress)
       throws StorageException {
     var mark = marked.damage();
-    var backup = mark != null && mark.isOfUnknownRanges() ? marked.withDamage(null) : marked;
+    // Without its mark it can be read, but it must not count as exact.
+    var backup =
+        mark != null && mark.isOfUnknownRanges()
+            ? marked.withDamage(null).withSalvaged(true)
+            : marked;
     var blobs = BlobReader.open(repository, progress);
     try {
       return open(blobs, backup);

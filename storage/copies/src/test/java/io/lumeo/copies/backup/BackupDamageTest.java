@@ -94,6 +94,27 @@ class BackupDamageTest {
   }
 
   @Test
+  void salvageOfBackupWithDamagedMarkIsNotExact() throws StorageException {
+    BackupDamage.markWrongData(it.repository, it.backUp(it.snapshot("bad")).backup(), ROT);
+    it.store.put(it.store.list("damaged-backups/").getFirst().key(), new byte[40]);
+    var bad = BackupListing.read(it.repository).backups().getLast();
+    var target = it.newHost("there");
+
+    var restored =
+        new SnapshotDownloader(
+                BackupImage.openForSalvage(it.repository, bad, QUIET),
+                target,
+                target.contents(),
+                target.contents().pool("thin").orElseThrow(),
+                QUIET)
+            .salvage("rest", APPLIER);
+
+    assertThat(restored.isExact()).isFalse();
+    assertThat(target.contents().volume(restored.snapshot().volume()).orElseThrow().tags())
+        .contains(VolumeTags.SALVAGED);
+  }
+
+  @Test
   void missingObjectMarksABackupUntilItIsUploadedAgain() throws StorageException {
     var snapshot = it.snapshot("monday");
     it.backUp(snapshot);
