@@ -9,6 +9,7 @@ import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -117,6 +118,30 @@ class KnownDamageCommandsTest {
     assertThat(succeed("volume list")).containsPattern("(?m)^rest .* salvaged,damaged");
     succeed("volume set rest --remove-tag " + VolumeTags.SALVAGED);
     assertThat(succeed("volume list")).doesNotContain("salvaged,damaged");
+  }
+
+  @Test
+  void copyOfPoolTakesOverItsOriginalsDestinationsOnlyAfterConfirmation() throws IOException {
+    succeed("backup create photos DIR/repository");
+    succeed("snapshot copy photos DIR/copies");
+    succeed("backup repository trust DIR/repository");
+    ExternalTool.named("cp")
+        .run("-a", directory.resolve("pool"), directory.resolve("twin"))
+        .expectSuccess();
+
+    for (var write :
+        List.of("backup create photos DIR/repository", "snapshot copy photos DIR/copies")) {
+      var trust = "backup repository trust " + write.substring(write.indexOf("DIR"));
+      assertThat(inTwin(trust).output()).contains("--yes");
+      assertThat(inTwin(write).output()).contains("this is a copy");
+      assertThat(inTwin(trust + " --yes").exitCode()).isZero();
+      assertThat(inTwin(write).exitCode()).isZero();
+      assertThat(inTwin(trust).exitCode()).isZero();
+    }
+  }
+
+  private LumeoProcess.Outcome inTwin(String command) {
+    return LumeoInProcess.run(command + " --dir DIR/twin", directory);
   }
 
   private void damageFirstPage() throws IOException {

@@ -14,6 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo backup repository`: the named repositories of a configuration.
@@ -88,9 +89,16 @@ final class RepositoryCommands {
       @Parameters(paramLabel = "REPOSITORY", description = BackupCommands.REPOSITORY)
           String repository,
       @Mixin PasswordOptions password,
+      @Option(
+              names = {"-y", "--yes"},
+              description =
+                  "Do not ask before a copied pool takes over its original's destination.")
+          boolean yes,
       @Mixin CliConfigurationOptions options)
       throws IOException {
-    var address = backups(options).trust(password.repository(repository, null));
+    var address =
+        new BackupService(session.context(options, yes))
+            .trust(password.repository(repository, null));
     return session.finish(
         options,
         "trust " + address,

@@ -132,13 +132,14 @@ public record BackupService(ServiceContext context) {
   }
 
   /// Accepts the repository that is now at an address, although earlier backups went to another, or
-  /// the repository or copy target of the installation from which this one was copied. Returns the
-  /// address.
+  /// after confirmation the repository or copy target of the installation from which this one was
+  /// copied. Returns the address.
   public String trust(RepositoryOptions options) throws IOException {
     var catalog = new BackupCatalog(context.stateDirectory(""), context::warn);
     var pool =
         catalog.read().copyDestination(options.repository()).filter(_ -> options.allowsAddress());
     if (pool.isPresent()) {
+      confirmTakeover(catalog, pool.get(), options.repository());
       catalog.takeOver(pool.get());
       return options.repository();
     }
@@ -148,9 +149,19 @@ public record BackupService(ServiceContext context) {
             "the selected system has not used %s; select the one that backs up there with --dir or --config"
                 .formatted(session.store().name()));
       }
+      confirmTakeover(session.catalog(), session.store().name(), session.store().name());
       session.trust();
       session.catalog().takeOver(session.store().name());
       return session.store().name();
+    }
+  }
+
+  private void confirmTakeover(BackupCatalog catalog, String address, String name)
+      throws IOException {
+    if (catalog.read().isOriginals(address)) {
+      context.confirm(
+          "this is a copy of another pool or machine, and will take over %s from it; if that still runs, both will write there"
+              .formatted(name));
     }
   }
 

@@ -54,7 +54,7 @@ class BackupOwnershipIT {
     }
     assertThat(rig.backupIds()).isEqualTo(original);
 
-    rig.ok("backup repository trust usb --dir " + copy);
+    rig.ok("backup repository trust usb --yes --dir " + copy);
     rig.runPolicy("p --dir " + copy);
     assertThat(rig.runPolicy("p --dir " + copy).stderr()).contains("lumeo policy adopt p");
 
@@ -83,7 +83,7 @@ class BackupOwnershipIT {
     assertThat(rig.lumeo(command).stderr()).contains("this is a copy", trust);
     assertThat(rig.ok("snapshot list -o csv --dir " + target).lines()).hasSize(2);
 
-    rig.ok(trust);
+    rig.ok(trust + " --yes");
     rig.ok(command);
   }
 

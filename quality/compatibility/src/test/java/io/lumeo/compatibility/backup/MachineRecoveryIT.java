@@ -151,7 +151,7 @@ class MachineRecoveryIT {
   void aCopyOfThePoolIsNotTakenForItsSuccessor() {
     var copy = directory.resolve("copy");
     ExternalTool.named("cp").run("-a", rig.pool, copy).expectSuccess();
-    rig.ok("backup repository trust offsite --dir " + copy);
+    rig.ok("backup repository trust offsite --yes --dir " + copy);
     rig.runPolicy("v --dir " + copy);
 
     assertThat(rig.lumeo("backup restore REPO --all --yes " + recovered).toString())

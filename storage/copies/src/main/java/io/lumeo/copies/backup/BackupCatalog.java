@@ -128,11 +128,16 @@ public final class BackupCatalog {
       return adoption == null ? PendingAdoption.NONE : adoption;
     }
 
+    /// Whether an address is a destination of the installation from which this one was copied.
+    public boolean isOriginals(String address) {
+      return originalsDestinations != null && originalsDestinations.contains(address);
+    }
+
     /// Checks that this installation may add backups or copies at an address, or delete any there.
     ///
     /// @throws StorageException.Refused if the destination is its original's
     public void checkWritable(String address) throws StorageException.Refused {
-      if (originalsDestinations != null && originalsDestinations.contains(address)) {
+      if (isOriginals(address)) {
         throw new StorageException.Refused(
             "this is a copy of the pool or machine that backs up to %s"
                 .formatted(displayed(address)),
