@@ -102,7 +102,7 @@ final class RepositoryCommands {
     return session.finish(
         options,
         "trust " + address,
-        "backups now accept the repository in " + address,
+        address + " is now accepted as a destination",
         new BackupCommands.RepositoryAddress(address));
   }
 

@@ -120,13 +120,7 @@ public final class ScrubScheduler {
       var report = attempt(pool, Scope.KNOWN_DAMAGE, repairs);
       // Also after a success, in case the next inventory still shows the same damage.
       report.ifPresent(done -> repairs.failed(pool.uuid(), done.summary()));
-      report.ifPresent(done ->
-          LOG.log(
-              System.Logger.Level.WARNING,
-              "tried to repair {0} on {1}; {2}",
-              pool.name(),
-              context.name(),
-              done.outcome()));
+      report.ifPresent(done -> LOG.log(System.Logger.Level.WARNING, done.describeRepair()));
     }
     return context.now().plus(repairs.pause(pool.uuid()));
   }

@@ -139,8 +139,12 @@ public final class BackupCatalog {
     public void checkWritable(String address) throws StorageException.Refused {
       if (isOriginals(address)) {
         throw new StorageException.Refused(
-            "this is a copy of the pool or machine that backs up to %s"
-                .formatted(displayed(address)),
+            "this is a copy of the pool or machine that %s to %s"
+                .formatted(
+                    address.startsWith(POOL) || address.startsWith(SYSTEM)
+                        ? "copies snapshots"
+                        : "backs up",
+                    displayed(address)),
             RemedyAction.TRUST_REPOSITORY
                 .of(displayed(address))
                 .withInstruction(

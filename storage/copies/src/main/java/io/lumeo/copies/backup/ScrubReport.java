@@ -59,6 +59,13 @@ public record ScrubReport(
             outcome());
   }
 
+  /// Says whether the repair of a damaged pool has succeeded, and what it did.
+  public String describeRepair() {
+    return "%s on %s %s; %s"
+        .formatted(
+            pool, system, hasDamage() ? "is still damaged" : "is no longer damaged", outcome());
+  }
+
   /// Says what was found and repaired.
   public String outcome() {
     return unlistedBytes == 0

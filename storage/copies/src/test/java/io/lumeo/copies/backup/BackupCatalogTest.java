@@ -45,6 +45,25 @@ class BackupCatalogTest {
   }
 
   @Test
+  void refusalSaysWhatTheOriginalSendsToTheDestination() throws Exception {
+    var contents =
+        catalog("copy")
+            .read()
+            .withOriginalsDestinations(
+                List.of(
+                    "/usb",
+                    BackupCatalog.poolAddress(Path.of("/spare")),
+                    BackupCatalog.systemAddress("ceph", "rbd")));
+
+    assertThatThrownBy(() -> contents.checkWritable("/usb"))
+        .hasMessageContaining("backs up to /usb");
+    assertThatThrownBy(() -> contents.checkWritable(BackupCatalog.poolAddress(Path.of("/spare"))))
+        .hasMessageContaining("copies snapshots to /spare");
+    assertThatThrownBy(() -> contents.checkWritable(BackupCatalog.systemAddress("ceph", "rbd")))
+        .hasMessageContaining("copies snapshots to ceph:rbd");
+  }
+
+  @Test
   void aCopyWritesToItsOriginalsRepositoryOnlyAfterTakingItOver() throws Exception {
     catalog("original").remember("s3://shared", "id");
     for (var name : List.of("copy", "successor")) {
