@@ -62,6 +62,8 @@ export const problemsZh: Record<string, string> = {
   'swap-on-volume.meaning': '内存不足时整台机器可能挂起，因为提供该卷的进程需要内存才能写入。',
   'pool-copy-on-write.title': '存储池的文件启用了写时复制',
   'pool-copy-on-write.meaning': '其 Btrfs 文件系统写满后，连覆盖写和刷新也会等待或失败，并且无法删除卷。预留存储池的空间不能避免这种情况。',
+  'volume-without-key.title': '加密卷没有密钥',
+  'volume-without-key.meaning': '该卷显示为已加密，但其客户端不经过 Lumeo，因此写入的数据以明文保存。',
   'lvm-scans-volumes.title': 'LVM 会扫描已连接卷的设备',
   'lvm-scans-volumes.meaning': '其中任何一个在等待服务器或空间时，本主机的所有 LVM 命令都会挂起。',
   'setting-ineffective.title': '某项设置未生效：{host} 上的 {object}',

@@ -175,6 +175,19 @@ class ThirdPartyDriverTest {
   }
 
   @Test
+  void doctorReportsEncryptedVolumeWithoutKey() {
+    lumeo(
+        "volume create rack:lower/claim 8M --tag lumeo.csi.name=claim --tag "
+            + VolumeTags.encrypted(2 << 20));
+    lumeo("volume create rack:lower/secret 8M --tag " + VolumeTags.encrypted(2 << 20));
+
+    assertThat(run("doctor rack -o json").output()).contains("volume-without-key", "secret");
+
+    lumeo("volume delete rack:lower/secret");
+    assertThat(run("doctor rack -o json").output()).doesNotContain("volume-without-key");
+  }
+
+  @Test
   void salvagedVolumeStaysMarkedWhenItMoves() {
     lumeo("volume set rack:books --add-tag " + VolumeTags.SALVAGED);
     lumeo("migration start rack:books rack:lower");

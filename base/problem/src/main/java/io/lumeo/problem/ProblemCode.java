@@ -160,6 +160,9 @@ public enum ProblemCode {
   BACKUP_DISK_FULL(Category.DOCTOR, WARNING, null),
   BACKUP_NEEDS_OLD_KEY(Category.DOCTOR, WARNING, null),
 
+  // Only the doctor reads the headers of encrypted volumes.
+  VOLUME_WITHOUT_KEY(Category.DOCTOR, WARNING, null),
+
   // Only the doctor reads the LVM configuration of a host that mounts volumes.
   LVM_SCANS_VOLUMES(Category.DOCTOR, WARNING, null),
 

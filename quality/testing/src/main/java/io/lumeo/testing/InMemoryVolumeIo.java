@@ -45,11 +45,11 @@ final class InMemoryVolumeIo implements VolumeRangeChannel {
   @Override
   public ByteBuffer read(long position, int lengthBytes) throws StorageException {
     line.pass();
-    var bytes = ByteBuffer.allocate(lengthBytes);
+    var bytes = ByteBuffer.allocate(Math.ceilDiv(lengthBytes, BLOCK_BYTES) * BLOCK_BYTES);
     for (long at = position; at < position + lengthBytes; at += BLOCK_BYTES) {
       bytes.put(blocks.read(offsetOf(at)));
     }
-    return bytes.flip();
+    return bytes.flip().limit(lengthBytes);
   }
 
   private long offsetOf(long position) {

@@ -9,8 +9,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.host.VolumeKeys;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthCheckReport;
@@ -20,8 +22,11 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -196,6 +201,7 @@ public record DoctorService(ServiceContext context) {
                 rules));
     var problems = new ArrayList<>(report.problems());
     problems.addAll(copyOnWritePools(host.advisor(inventory, options)));
+    problems.addAll(volumesWithoutKey(host.system(), inventory));
     if (configuration.isPresent()) {
       for (var problem : backupHealthCheck().examine(configuration.get(), inventory)) {
         problems.add(
@@ -235,6 +241,41 @@ public record DoctorService(ServiceContext context) {
       }
     }
     return problems.result().problems();
+  }
+
+  /// Reads the header of each volume that could take plaintext. No inventory has it.
+  private List<Problem> volumesWithoutKey(StorageSystem system, Inventory inventory) {
+    var problems = new ProblemCollector(inventory);
+    for (var volume : inventory.volumes()) {
+      try {
+        if (isEncryptedButUnguarded(volume) && VolumeKeys.of(system, volume).isEmpty()) {
+          problems.add(
+              ProblemCode.VOLUME_WITHOUT_KEY,
+              volume,
+              "%s has no LUKS header with a key".formatted(inventory.displayNameOf(volume)),
+              List.of(
+                  Remedy.manual(
+                      "If it is unused, set its key. Otherwise copy its data to a new encrypted volume, and delete it with its snapshots and backups.")));
+        }
+      } catch (StorageException failure) {
+        context.warn(
+            "cannot check whether %s has a key: %s"
+                .formatted(inventory.displayNameOf(volume), failure.getMessage()));
+      }
+    }
+    return problems.result().problems();
+  }
+
+  /// An NBD server refuses plaintext, and a plug-in sets the key before the first use.
+  private static boolean isEncryptedButUnguarded(Volume volume) {
+    var address = volume.attributes().address();
+    return VolumeTags.isEncrypted(volume.tags())
+        && address != null
+        && !address.startsWith("nbd")
+        && !volume.isSnapshot()
+        && !volume.isIncompleteCopy()
+        && !VolumeTags.isInTrash(volume.tags())
+        && volume.tags().stream().noneMatch(VolumeTags::isPluginTag);
   }
 
   /// Accounts for the pools that the configuration's growth rules extend.

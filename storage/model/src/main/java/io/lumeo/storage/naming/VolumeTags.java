@@ -309,8 +309,13 @@ public final class VolumeTags {
   /// certificate.
   public static boolean isRestorable(String tag) {
     return !isInternal(tag)
-        || Stream.of("lumeo.csi.", "lumeo.docker.").anyMatch(tag::startsWith)
+        || isPluginTag(tag)
         || VolumeGrant.parse(tag).filter(it -> it.key() == null).isPresent();
+  }
+
+  /// Whether the CSI driver or the Docker plug-in has set a tag.
+  public static boolean isPluginTag(String tag) {
+    return Stream.of("lumeo.csi.", "lumeo.docker.").anyMatch(tag::startsWith);
   }
 
   /// The tag of the temporary volume of a restore drill.
