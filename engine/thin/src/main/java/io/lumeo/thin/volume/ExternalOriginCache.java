@@ -42,6 +42,12 @@ final class ExternalOriginCache implements Closeable {
 
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
 
+  private final OriginChecksumStore checksums;
+
+  ExternalOriginCache(OriginChecksumStore checksums) {
+    this.checksums = checksums;
+  }
+
   private record Look(Opening opening, @Nullable OriginFingerprint found) {}
 
   /// An origin that is open, or is being opened and verified.
@@ -73,6 +79,11 @@ final class ExternalOriginCache implements Closeable {
       return device != null && device.hasChanged();
     }
 
+    private @Nullable OriginFingerprint mismatched() {
+      var device = device();
+      return device == null ? null : device.mismatched();
+    }
+
     /// Ends the hashing of an origin that nobody waits for.
     private void onChunkRead() {
       if (result.isCancelled()) {
@@ -82,9 +93,10 @@ final class ExternalOriginCache implements Closeable {
     }
   }
 
-  /// Returns the fingerprint of a file or device, which it reads unless that is among `known`.
+  /// Returns the fingerprint of a new volume's origin, and stores its checksums. It reads the
+  /// origin unless that is among `known`.
   OriginFingerprint fingerprint(String path, List<OriginFingerprint> known) throws IOException {
-    var opening = openInBackground(path, null, known);
+    var opening = openInBackground(path, null, known, checksums);
     try {
       await(path, opening);
       return opening.result.resultNow().fingerprint();
@@ -118,16 +130,29 @@ final class ExternalOriginCache implements Closeable {
     opened.removeIf(it -> it.result.isCompletedExceptionally());
     // A changed file stays open for the devices that use it, and the path may have the original.
     for (var known : opened) {
-      if (known.serves(path, digest) && !known.hasChanged()) {
+      if (known.serves(path, digest) && !known.hasChanged() && !isRottenAndReplaced(known)) {
         lastUsed.put(path, known);
         return known;
       }
     }
     var opening =
-        openInBackground(path, digest, fingerprint == null ? List.of() : List.of(fingerprint));
+        openInBackground(
+            path, digest, fingerprint == null ? List.of() : List.of(fingerprint), checksums);
     opened.add(opening);
     lastUsed.put(path, opening);
     return opening;
+  }
+
+  private boolean isRottenAndReplaced(Opening opening) {
+    var rotten = opening.mismatched();
+    var look = looks.get(opening.path);
+    var found = look == null ? null : look.found();
+    return rotten != null && found != null && !found.equals(rotten);
+  }
+
+  /// Returns whether a read of the file with this fingerprint has failed its checksum.
+  boolean isRotten(OriginFingerprint file) {
+    return opened.stream().anyMatch(opening -> file.equals(opening.mismatched()));
   }
 
   /// Returns whether the last open of a path, or a read after it, has found other content.
@@ -152,7 +177,7 @@ final class ExternalOriginCache implements Closeable {
         found = device == null ? found : device.fingerprint();
       }
       var all = Stream.concat(known.stream(), Stream.ofNullable(found)).toList();
-      var opening = openInBackground(path, null, all);
+      var opening = openInBackground(path, null, all, null);
       var _ = opening.result.thenAccept(ExternalOriginCache::closeAfterLook);
       looks.put(path, new Look(opening, found));
     }
@@ -169,20 +194,29 @@ final class ExternalOriginCache implements Closeable {
   }
 
   private static Opening openInBackground(
-      String path, @Nullable String digest, List<OriginFingerprint> known) throws IOException {
+      String path,
+      @Nullable String digest,
+      List<OriginFingerprint> known,
+      @Nullable OriginChecksumStore store)
+      throws IOException {
     var file = pathOf(path);
     var opening = new Opening(path, digest);
     Thread.ofPlatform()
         .daemon()
         .name("lumeo-origin-open")
-        .start(() -> complete(opening, file, known));
+        .start(() -> complete(opening, file, known, store));
     return opening;
   }
 
-  private static void complete(Opening opening, Path path, List<OriginFingerprint> known) {
+  private static void complete(
+      Opening opening,
+      Path path,
+      List<OriginFingerprint> known,
+      @Nullable OriginChecksumStore store) {
     try {
       var device =
-          ExternalOriginDevice.open(path, opening.requiredDigest, known, opening::onChunkRead);
+          ExternalOriginDevice.open(
+              path, opening.requiredDigest, known, store, opening::onChunkRead);
       if (!opening.result.complete(device)) {
         device.close();
       }

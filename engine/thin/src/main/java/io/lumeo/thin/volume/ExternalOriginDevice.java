@@ -21,49 +21,66 @@ import org.jspecify.annotations.Nullable;
 
 /// An external origin that returns the content of its [OriginFingerprint], or an error.
 ///
-/// Every read of a file compares its change stamp. Only after that has changed is the whole content
-/// hashed again, so a `touch` or an identical copy costs time but is no error. Every read of a
-/// block device is verified against [OriginChecksums]. Thread-safe.
+/// Every read is verified against [OriginChecksums]. That of a file also compares its change stamp.
+/// Only after that has changed is the whole content hashed again, so a `touch` or an identical copy
+/// costs time but is no error. Thread-safe.
 final class ExternalOriginDevice implements BlockDevice {
   private static final int CHUNK_BYTES = OriginChecksums.MAX_BLOCK_BYTES;
 
   private final FileDevice file;
   private final OriginFingerprint fingerprint;
 
-  /// Null for a file.
-  private final @Nullable OriginChecksums checksums;
+  private final boolean isFile;
+  private final OriginChecksums checksums;
 
   /// The content that was last hashed.
   private volatile OriginFingerprint current;
 
-  private volatile boolean hasMismatch;
+  /// The value of [#current] when a read last failed its checksum.
+  private volatile @Nullable OriginFingerprint mismatched;
 
   private ExternalOriginDevice(
-      FileDevice file, OriginFingerprint found, @Nullable OriginChecksums checksums) {
+      FileDevice file, boolean isFile, OriginFingerprint found, OriginChecksums checksums) {
     this.file = file;
+    this.isFile = isFile;
     this.current = found;
     this.checksums = checksums;
-    this.fingerprint = checksums == null ? found : new OriginFingerprint(found.digest(), null);
+    this.fingerprint = isFile ? found : new OriginFingerprint(found.digest(), null);
   }
 
-  /// Opens an origin, and reads all of it unless it has the stamp of a known fingerprint.
+  /// Opens an origin, and reads all of it unless it has the stamp of a known fingerprint whose
+  /// checksums are stored.
   ///
   /// @param digest the required content, or null to accept any
+  /// @param store null if the caller needs only the [#fingerprint], and will not read
   /// @param progress called after each chunk
   /// @throws StorageException.Damaged if it has other content
   static ExternalOriginDevice open(
-      Path path, @Nullable String digest, Collection<OriginFingerprint> known, Runnable progress)
+      Path path,
+      @Nullable String digest,
+      Collection<OriginFingerprint> known,
+      @Nullable OriginChecksumStore store,
+      Runnable progress)
       throws IOException {
     var file = FileDevice.open(path, FileDevice.AccessMode.READ_ONLY);
     try {
-      var checksums = Files.isRegularFile(path) ? null : new OriginChecksums(file.sizeBytes());
+      boolean isFile = Files.isRegularFile(path);
       var stamp = stampOf(file);
-      var same = known.stream().filter(it -> checksums == null && hasStamp(it, stamp)).findAny();
-      var found = same.isPresent() ? same.get() : hash(file, checksums, progress);
+      var same = known.stream().filter(it -> isFile && hasStamp(it, stamp)).findAny();
+      var stored =
+          same.flatMap(it ->
+              store == null
+                  ? Optional.of(new OriginChecksums(0))
+                  : store.load(it.digest(), file.sizeBytes()));
+      var checksums = stored.orElseGet(() -> new OriginChecksums(file.sizeBytes()));
+      var found = stored.isPresent() ? same.orElseThrow() : hash(file, isFile, checksums, progress);
       if (digest != null && !digest.equals(found.digest())) {
         throw changedError(path);
       }
-      return new ExternalOriginDevice(file, found, checksums);
+      if (isFile && store != null && stored.isEmpty()) {
+        store.save(found.digest(), checksums);
+      }
+      return new ExternalOriginDevice(file, isFile, found, checksums);
     } catch (IOException | RuntimeException e) {
       file.close();
       throw e;
@@ -79,7 +96,8 @@ final class ExternalOriginDevice implements BlockDevice {
   }
 
   private static OriginFingerprint hash(
-      FileDevice file, @Nullable OriginChecksums checksums, Runnable progress) throws IOException {
+      FileDevice file, boolean isFile, @Nullable OriginChecksums checksums, Runnable progress)
+      throws IOException {
     var stamp = stampOf(file);
     var digest = sha256();
     long size = file.sizeBytes();
@@ -88,7 +106,8 @@ final class ExternalOriginDevice implements BlockDevice {
       var zeroes = arena.allocate(CHUNK_BYTES);
       for (long offset = 0; offset < size; offset += CHUNK_BYTES) {
         var chunk = buffer.asSlice(0, Math.min(CHUNK_BYTES, size - offset));
-        if (checksums != null || !file.isHole(offset, chunk.byteSize())) {
+        // A partial block has another checksum than the blocks of a hole.
+        if (!isFile || chunk.byteSize() < CHUNK_BYTES || !file.isHole(offset, CHUNK_BYTES)) {
           file.read(offset, chunk);
           if (checksums != null) {
             checksums.record(offset, chunk);
@@ -130,40 +149,42 @@ final class ExternalOriginDevice implements BlockDevice {
     return fingerprint;
   }
 
-  /// Returns whether a read has found other content.
+  /// Returns whether a read has found other content. A file that has only rotted has not changed,
+  /// and its other ranges stay readable.
   boolean hasChanged() {
-    return hasMismatch || !current.digest().equals(fingerprint.digest());
+    return (!isFile && mismatched != null) || !current.digest().equals(fingerprint.digest());
+  }
+
+  /// Returns the fingerprint that the origin seemed to have when a read failed its checksum, or
+  /// null if none has.
+  @Nullable OriginFingerprint mismatched() {
+    return mismatched;
   }
 
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
-    if (checksums == null) {
-      readFile(offset, target);
-    } else if (!checksums.read(file, offset, target)) {
-      hasMismatch = true;
+    if (isFile) {
+      requireUnchanged();
+    }
+    var before = current;
+    if (!checksums.read(file, offset, target)) {
+      mismatched = before;
       throw changedError(file.path());
     }
   }
 
-  /// Reads the range, and then checks that no write has preceded or overlapped the read.
-  private void readFile(long offset, MemorySegment target) throws IOException {
-    var before = current;
-    file.read(offset, target);
-    if (!hasStamp(before, stampOf(file))) {
+  private void requireUnchanged() throws IOException {
+    if (!hasStamp(current, stampOf(file))) {
       rehash();
-      file.read(offset, target);
-      rehash();
-    } else if (!before.digest().equals(fingerprint.digest())) {
+    }
+    if (hasChanged()) {
       throw changedError(file.path());
     }
   }
 
   private synchronized void rehash() throws IOException {
     if (!hasStamp(current, stampOf(file))) {
-      current = hash(file, null, () -> {});
-    }
-    if (hasChanged()) {
-      throw changedError(file.path());
+      current = hash(file, true, null, () -> {});
     }
   }
 
@@ -180,8 +201,8 @@ final class ExternalOriginDevice implements BlockDevice {
   /// Reports the ranges of the file. A hole is as wrong as data if the content has changed.
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
-    if (checksums == null) {
-      rehash();
+    if (isFile) {
+      requireUnchanged();
     }
     file.extents(offset, lengthBytes, visitor);
   }

@@ -5,10 +5,14 @@ import io.lumeo.block.PageChecksums;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/// The CRC32C of each block of an external origin, in memory. They verify the reads of a block
-/// device, which has no timestamp that would reveal a write. Thread-safe once it is filled.
+/// The CRC32C of each block of an external origin, in memory. They verify every read, because no
+/// timestamp reveals rot, or a write to a block device. Thread-safe once it is filled.
 final class OriginChecksums {
   /// Keeps the table within 4 MiB up to an origin of 1 TiB.
   private static final int MAX_BLOCKS = 1 << 20;
@@ -17,6 +21,9 @@ final class OriginChecksums {
 
   private final long sizeBytes;
   private final int blockBytes;
+  private final int checksumOfZeroes;
+
+  /// Each is combined with [#checksumOfZeroes], so that a whole block in a hole needs no record.
   private final int[] checksums;
 
   OriginChecksums(long sizeBytes) {
@@ -27,6 +34,34 @@ final class OriginChecksums {
             PageChecksums.PAGE_BYTES,
             MAX_BLOCK_BYTES);
     checksums = new int[Math.toIntExact(Math.ceilDiv(sizeBytes, blockBytes))];
+    checksumOfZeroes = crc(ByteBuffer.allocate(blockBytes));
+  }
+
+  /// Decodes the result of [#encode]; empty if that is damaged or belongs to other content.
+  static Optional<OriginChecksums> decode(byte[] encoded, String digest, long sizeBytes) {
+    var table = new OriginChecksums(sizeBytes);
+    if (encoded.length != table.encodedBytes()) {
+      return Optional.empty();
+    }
+    ByteBuffer.wrap(encoded).asIntBuffer().get(table.checksums);
+    return Arrays.equals(encoded, table.encode(digest)) ? Optional.of(table) : Optional.empty();
+  }
+
+  /// Returns the checksums, followed by a CRC32C of them and of the content's digest.
+  byte[] encode(String digest) {
+    var encoded = ByteBuffer.allocate(encodedBytes());
+    encoded.asIntBuffer().put(checksums);
+    int end = checksums.length * Integer.BYTES;
+    var crc = new CRC32C();
+    crc.update(encoded.slice(0, end));
+    crc.update(digest.getBytes(StandardCharsets.US_ASCII));
+    var bytes = new byte[encoded.capacity()];
+    encoded.putInt(end, (int) crc.getValue()).get(bytes);
+    return bytes;
+  }
+
+  private int encodedBytes() {
+    return (checksums.length + 1) * Integer.BYTES;
   }
 
   /// Records the content at a multiple of [#MAX_BLOCK_BYTES].
@@ -61,8 +96,13 @@ final class OriginChecksums {
   }
 
   private int checksumAt(MemorySegment blocks, long at) {
+    var block = blocks.asSlice(at, Math.min(blockBytes, blocks.byteSize() - at));
+    return crc(block.asByteBuffer()) ^ checksumOfZeroes;
+  }
+
+  private static int crc(ByteBuffer bytes) {
     var crc = new CRC32C();
-    crc.update(blocks.asSlice(at, Math.min(blockBytes, blocks.byteSize() - at)).asByteBuffer());
+    crc.update(bytes);
     return (int) crc.getValue();
   }
 }

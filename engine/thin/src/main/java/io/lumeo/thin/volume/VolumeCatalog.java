@@ -143,7 +143,7 @@ public final class VolumeCatalog implements Closeable {
   /// @param snapshotTime the device's snapshot time if it was committed
   public record PendingRollback(Entry entry, int snapshotTime) {}
 
-  private Path file;
+  private volatile Path file;
   private final Map<ThinDeviceId, Entry> entries = new LinkedHashMap<>();
   private final List<Consumer<ThinVolume>> watchers = new ArrayList<>();
   private final Map<ThinDeviceId, VolumeHolders> holders = new ConcurrentHashMap<>();
@@ -228,6 +228,11 @@ public final class VolumeCatalog implements Closeable {
           file,
           e.getMessage());
     }
+  }
+
+  /// Returns its path, which a move of the pool changes.
+  Path path() {
+    return file;
   }
 
   /// The owner of its directory, if that is neither the caller nor root.

@@ -24,6 +24,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +56,8 @@ public final class VolumeRegistry implements Closeable {
   /// The cached sizes of devices created by other programs. Writes cannot map blocks beyond them.
   private final Map<ThinDeviceId, Long> foreignSizes = new HashMap<>();
 
-  private final ExternalOriginCache externalOrigins = new ExternalOriginCache();
+  private final OriginChecksumStore originChecksums;
+  private final ExternalOriginCache externalOrigins;
 
   /// Deleted devices that still hold blocks and are not currently being reclaimed.
   private final Queue<ThinDeviceId> pendingDeletions = new ArrayDeque<>();
@@ -71,6 +73,8 @@ public final class VolumeRegistry implements Closeable {
   VolumeRegistry(ThinPool pool, VolumeCatalog catalog) {
     this.pool = pool;
     this.catalog = catalog;
+    originChecksums = new OriginChecksumStore(catalog::path);
+    externalOrigins = new ExternalOriginCache(originChecksums);
     pool.waitOutShortages(this::pause);
     catalog.watch(volume -> changes.add(volume.id()));
   }
@@ -353,6 +357,10 @@ public final class VolumeRegistry implements Closeable {
     var path = deleted.externalOrigin();
     if (path != null && entriesWithOrigin(path, deleted.originDigest()).isEmpty()) {
       externalOrigins.close(path, deleted.originDigest());
+      originChecksums.retain(
+          catalog.entries().stream()
+              .flatMap(entry -> Stream.ofNullable(entry.volume().originDigest()))
+              .collect(Collectors.toSet()));
     }
   }
 
@@ -550,7 +558,8 @@ public final class VolumeRegistry implements Closeable {
       return (isFile && catalog.foreignOwner().isEmpty())
           ? externalOrigins
               .look(path, List.of(expected))
-              .filter(found -> !found.digest().equals(expected.digest()))
+              .filter(found ->
+                  !found.digest().equals(expected.digest()) || externalOrigins.isRotten(found))
               .isPresent()
           : externalOrigins.hasFailedUse(path);
     }

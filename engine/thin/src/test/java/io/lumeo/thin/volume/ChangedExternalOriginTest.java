@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.PoolProgressMonitor;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
@@ -20,6 +22,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -91,6 +94,65 @@ class ChangedExternalOriginTest {
   }
 
   @Test
+  void rotBeneathAFileFailsOnlyItsRangeAndIsReportedUntilTheFileIsReplaced() throws IOException {
+    rotLastByte();
+
+    try (var device = volumes.open("s");
+        var arena = Arena.ofConfined()) {
+      assertThatThrownBy(() -> read(device)).isInstanceOf(IOException.class);
+      var start = arena.allocate(4096);
+      device.read(0, start);
+      assertThat(start.toArray(ValueLayout.JAVA_BYTE)).containsOnly(1);
+    }
+    var volume = volumes.get("v");
+    await().until(() -> volumes.hasOriginChanged(volume));
+
+    replace(1);
+    await().until(() -> !volumes.hasOriginChanged(volume));
+    assertThat(read("s")).containsOnly(1);
+  }
+
+  @Test
+  void lostOrDamagedChecksumsAreComputedAgainOnlyFromTheOriginalContent() throws IOException {
+    var stored = checksumFiles().getFirst();
+    var content = Files.readAllBytes(stored);
+    var damaged = content.clone();
+    damaged[0] ^= 1;
+    Files.write(stored, damaged);
+    reopen();
+    assertThat(read("s")).containsOnly(1);
+    assertThat(stored).hasBinaryContent(content);
+
+    Files.delete(stored);
+    rotLastByte();
+    assertThatThrownBy(() -> read("s")).isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @Test
+  void checksumsAreDeletedWithTheLastVolumeThatNeedsThem() throws IOException {
+    volumes.delete("s", PoolProgressMonitor.NONE);
+    assertThat(checksumFiles()).hasSize(1);
+    volumes.delete("v", PoolProgressMonitor.NONE);
+    assertThat(checksumFiles()).isEmpty();
+  }
+
+  @Test
+  void holesOfASparseOriginPassTheirChecksums() throws IOException {
+    int size = (3 << 20) + 512;
+    var sparse = directory.resolve("sparse.img");
+    try (var file = new RandomAccessFile(sparse.toFile(), "rw")) {
+      file.setLength(size);
+    }
+    volumes.createVolume("w", size, Set.of(), null, sparse.toString());
+    try (var device = volumes.open("w");
+        var arena = Arena.ofConfined()) {
+      var all = arena.allocate(size).fill((byte) 1);
+      device.read(0, all);
+      assertThat(all.mismatch(arena.allocate(size))).isEqualTo(-1);
+    }
+  }
+
+  @Test
   void snapshotsOfDifferentContentAtOnePathAreNotCompared() throws IOException {
     assertThat(read("s")).containsOnly(1);
     replace(2);
@@ -157,6 +219,32 @@ class ChangedExternalOriginTest {
       } catch (IOException e) {
         assertThat(content).as("%s in step %d", e, step).isNotEqualTo(expected.get(name));
       }
+    }
+  }
+
+  /// Rot leaves the change stamp as it is, so the catalog is given the one after the write.
+  private void rotLastByte() throws IOException {
+    volumes.close();
+    try (var file = new RandomAccessFile(origin.toFile(), "rw")) {
+      file.seek(SIZE - 1);
+      file.write(3);
+    }
+    try (var file = FileDevice.open(origin, FileDevice.AccessMode.READ_ONLY);
+        var catalog = VolumeCatalog.open(files.catalog())) {
+      await().until(() -> file.changeStamp(PoolClock.system().now()).isPresent());
+      var stamp = file.changeStamp(PoolClock.system().now()).orElseThrow();
+      for (var entry : List.copyOf(catalog.entries())) {
+        var digest = Objects.requireNonNull(entry.volume().originDigest());
+        var rotten = entry.volume().withOriginFingerprint(new OriginFingerprint(digest, stamp));
+        catalog.put(List.of(entry.withVolume(rotten)));
+      }
+    }
+    volumes = ThinVolumeManager.open(files, null, PoolClock.system());
+  }
+
+  private List<Path> checksumFiles() throws IOException {
+    try (var all = Files.list(directory)) {
+      return all.filter(it -> it.toString().contains("pool.catalog.origin-")).toList();
     }
   }
 
