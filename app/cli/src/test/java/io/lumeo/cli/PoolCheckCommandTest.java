@@ -251,9 +251,48 @@ class PoolCheckCommandTest {
     var file = Files.writeString(directory.resolve("dump.xml"), dump).toString();
     ok("volume", "create", "later", "1G");
 
-    assertThat(ok("pool", "restore", file, "--yes")).containsPattern("later .* the whole volume");
+    assertThat(lumeo.run("pool", "restore", file, "--yes").exitCode()).isEqualTo(4);
+    assertThat(ok("pool", "restore", file, "--force", "--yes"))
+        .containsPattern("later .* the whole volume");
 
     assertThat(ok("pool", "dump")).isEqualTo(dump);
+  }
+
+  @Test
+  void aDumpWhoseBlocksWereReusedIsRefusedEvenWithoutASuperblock() throws IOException {
+    var file = Files.writeString(directory.resolve("dump.xml"), ok("pool", "dump")).toString();
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
+        var device = volumes.open("v");
+        var arena = Arena.ofConfined()) {
+      device.discard(0, 3 * 65536L);
+      device.flush();
+      device.write(1 << 20, arena.allocate(3 * 65536L).fill((byte) 8));
+      device.flush();
+    }
+    var current = ok("pool", "dump");
+
+    var refused = lumeo.run("pool", "restore", file, "--yes");
+
+    assertThat(refused.exitCode()).isEqualTo(4);
+    assertThat(refused.err()).contains("has changed since", "--force");
+    assertThat(ok("pool", "dump")).isEqualTo(current);
+
+    Files.write(metadata.path(), new byte[4096], StandardOpenOption.WRITE);
+    assertThat(lumeo.run("pool", "restore", file, "--yes").exitCode()).isEqualTo(4);
+    Files.writeString(Path.of(file), current);
+    ok("pool", "restore", file, "--yes");
+  }
+
+  @Test
+  void withoutMetadataTheCatalogTellsWhetherADumpIsOutdated() throws IOException {
+    ok("volume", "create", "gone", "1G");
+    var old = Files.writeString(directory.resolve("old.xml"), ok("pool", "dump"));
+    ok("volume", "delete", "gone", "--now", "--yes");
+    var current = Files.writeString(directory.resolve("current.xml"), ok("pool", "dump"));
+    Files.delete(metadata.path());
+
+    assertThat(lumeo.run("pool", "restore", old.toString(), "--yes").exitCode()).isEqualTo(4);
+    ok("pool", "restore", current.toString(), "--yes");
   }
 
   @Test

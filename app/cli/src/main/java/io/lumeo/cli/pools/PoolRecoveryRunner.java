@@ -58,8 +58,8 @@ final class PoolRecoveryRunner {
   }
 
   /// Returns the exit code.
-  int restore(Path dump) throws IOException {
-    return print("restore", service().restore(dump, target()));
+  int restore(Path dump, boolean force) throws IOException {
+    return print("restore", service().restore(dump, force, target()));
   }
 
   private OfflinePoolService service() throws IOException {

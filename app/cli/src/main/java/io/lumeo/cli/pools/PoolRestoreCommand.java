@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo pool restore`: rebuilds the metadata from a dump.
@@ -23,6 +24,11 @@ final class PoolRestoreCommand implements Callable<Integer> {
       description = "XML file written by 'lumeo pool dump' or thin_dump.")
   private Path dump = Path.of("");
 
+  @Option(
+      names = "--force",
+      description = "Restore the dump although the pool has changed since it was written.")
+  private boolean force;
+
   PoolRestoreCommand(CliSession session) {
     this.session = session;
     this.options = new PoolRecoveryOptions(session.environment().variables());
@@ -31,6 +37,6 @@ final class PoolRestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
 
-    return new PoolRecoveryRunner(session, options).restore(dump);
+    return new PoolRecoveryRunner(session, options).restore(dump, force);
   }
 }

@@ -55,9 +55,20 @@ final class PoolMetadataDumper {
 
   void run() throws IOException {
     var superblock = PoolMetadata.readSuperblock(device, false);
+    write(superblock, superblock.mappingRoot(), superblock.detailsRoot());
+  }
+
+  /// Writes the devices and mappings of two roots. It omits the pool's and the devices' attributes,
+  /// which may change although no mapping does.
+  void runMappingsOnly(long mappingRoot, long detailsRoot) throws IOException {
+    write(null, mappingRoot, detailsRoot);
+  }
+
+  private void write(@Nullable Superblock superblock, long mappingRoot, long detailsRoot)
+      throws IOException {
     var trees = new ThinDeviceListSalvager(device, PoolMetadata.usableBlocks(device));
-    var devices = trees.details(superblock.detailsRoot()).requireComplete();
-    var roots = trees.roots(superblock.mappingRoot()).requireComplete();
+    var devices = trees.details(detailsRoot).requireComplete();
+    var roots = trees.roots(mappingRoot).requireComplete();
     if (!roots.keySet().equals(devices.keySet())) {
       throw new StorageException.Damaged(
           "the details tree and the mapping tree list different thin devices",
@@ -66,9 +77,15 @@ final class PoolMetadataDumper {
     for (var details : devices.values()) {
       mappings += details.mappedBlocks();
     }
-    begin(superblock);
+    if (superblock != null) {
+      begin(superblock);
+    }
     for (var details : devices.values()) {
-      begin(details);
+      if (superblock != null) {
+        begin(details);
+      } else {
+        attribute("dev_id", details.id().value());
+      }
       dump(Objects.requireNonNull(roots.get(details.id())), NodeBounds.ROOT, null);
       endRun();
       put(ascii("  </device>\n"));

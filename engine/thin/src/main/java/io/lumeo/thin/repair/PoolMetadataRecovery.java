@@ -43,6 +43,7 @@ public final class PoolMetadataRecovery implements Closeable {
   private final long requestedBytes;
   private final Deque<Closeable> resources = new ArrayDeque<>();
   private @Nullable InstallAction installAction;
+  private boolean isDumpOutdated;
 
   private interface InstallAction {
     void run(PoolProgressMonitor progress) throws IOException;
@@ -99,8 +100,8 @@ public final class PoolMetadataRecovery implements Closeable {
                       + " as --dir"));
     }
     boolean hasOld = exists(files.metadata());
-    long oldBytes =
-        hasOld ? lock(files.metadata(), FileDevice.AccessMode.READ_ONLY).sizeBytes() : 0;
+    var old = hasOld ? lock(files.metadata(), FileDevice.AccessMode.READ_ONLY) : null;
+    long oldBytes = old == null ? 0 : old.sizeBytes();
     var kept = hasOld ? backupPath(".replaced") : null;
     long dataBytes = lock(files.data(), FileDevice.AccessMode.READ_ONLY).sizeBytes();
     var catalog = register(VolumeCatalog.open(files.catalog()));
@@ -116,11 +117,20 @@ public final class PoolMetadataRecovery implements Closeable {
     MetadataWriter writer =
         target -> {
           var losses = new RepairLossCollector(catalog, blockBytes);
-          losses.addMissingExcept(restore.writeTo(target));
+          var devices = restore.writeTo(target);
+          losses.addMissingExcept(devices);
+          isDumpOutdated =
+              new OutdatedDumpDetector(old, catalog, progress).isOutdated(target, devices);
           return losses;
         };
     return build(
         writer, defaultSize(oldBytes, blockBytes, dataBytes), kept, List.of(), 0, progress);
+  }
+
+  /// Returns whether the old metadata or the catalog shows that the pool has changed since the dump
+  /// that [#restore] has read.
+  public boolean isDumpOutdated() {
+    return isDumpOutdated;
   }
 
   /// Installs the new metadata at the path in its report. A crash leaves either the old content or

@@ -156,15 +156,27 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
 
   /// Rebuilds the metadata from a dump, after confirmation.
   ///
+  /// @param force whether to accept a dump although the pool has changed since
   /// @throws IOException if the pool is in use, the dump is invalid, or the caller declines
-  public PoolMetadataRecoveryReport restore(Path dump, RebuildTarget target) throws IOException {
+  public PoolMetadataRecoveryReport restore(Path dump, boolean force, RebuildTarget target)
+      throws IOException {
     requireNotServed("restore");
     return rebuild(
         target,
         "restore",
         "the metadata will be replaced by the dump: newer mappings will be lost, and"
             + " blocks freed since then may contain another volume's data",
-        (recovery, progress) -> recovery.restore(dump, progress));
+        (recovery, progress) -> {
+          var report = recovery.restore(dump, progress);
+          if (recovery.isDumpOutdated() && !force) {
+            throw new StorageException.Refused(
+                ("cannot restore %s: the pool has changed since this dump, so newer data would be"
+                        + " lost and volumes could return each other's data; repair the pool or"
+                        + " use a newer dump, or pass --force and check every volume afterwards")
+                    .formatted(dump));
+          }
+          return report;
+        });
   }
 
   /// Summarizes what a recovery loses.
