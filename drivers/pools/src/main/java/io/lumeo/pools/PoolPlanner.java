@@ -264,12 +264,18 @@ final class PoolPlanner {
             change.name(),
             tags,
             PoolProperties.quota(
-                PoolProperties.of(source)
+                PoolProperties.of(isOfInspection ? source : quotaSource(source))
                     .keptBy(Property.Operation.CLONE)
                     .with(change.properties())),
             change.uuid())
         .expect("a writable clone '%s' of '%s'", change.name(), source.name())
         .expect("no data space is used until either volume is written to");
+  }
+
+  /// The clone of a snapshot without a quota gets that of the snapshot's volume.
+  private ThinVolume quotaSource(ThinVolume source) {
+    var origin = source.isSnapshot() && source.quotaBytes() == null ? state.origin(source) : null;
+    return origin == null ? source : state.volume(origin).orElse(source);
   }
 
   // --- sizes

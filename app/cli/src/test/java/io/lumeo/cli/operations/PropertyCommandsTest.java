@@ -177,6 +177,8 @@ class PropertyCommandsTest {
     lumeo.ok("snapshot create demo:v s");
     assertThat(lumeo.run("volume", "clone", "demo:v@s", "c", "-n").out()).contains("with quota=4M");
     lumeo.ok("volume clone demo:v@s c");
+    lumeo.ok("snapshot restore demo:v@s --to restored");
+    assertThat(lumeo.ok("volume get demo:restored quota")).contains("4M");
     lumeo.ok("volume clone demo:v@s free -O quota=none");
     assertThat(run("volume set demo:v@s quota=2M").out()).contains("its new clones get it");
     lumeo.ok("volume clone demo:v@s small");

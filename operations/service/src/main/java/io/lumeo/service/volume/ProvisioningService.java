@@ -109,8 +109,7 @@ public record ProvisioningService(ServiceContext context) {
     } else {
       tags.addAll(blankTagOf(source));
       volumes.createClone(
-          new CloneSpec(address(source.uuid()), wanted.name(), true, tags, wanted.properties()),
-          false);
+          new CloneSpec(address(source.uuid()), wanted.name(), true, tags, wanted.properties()));
     }
     var created =
         list().stream()

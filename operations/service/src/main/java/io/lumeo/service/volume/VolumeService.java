@@ -23,7 +23,6 @@ import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.storage.property.VolumeSettings;
 import java.io.File;
@@ -124,40 +123,24 @@ public record VolumeService(ServiceContext context) {
     }
   }
 
-  /// Creates a writable clone. The clone of a snapshot without a quota gets that of the snapshot's
-  /// volume.
+  /// Creates a writable clone.
   public ChangeSetResult createClone(CloneSpec wanted) throws IOException {
-    return createClone(wanted, true);
-  }
-
-  /// @param keepsVolumeQuota false to ignore the quota of a snapshot's volume
-  ChangeSetResult createClone(CloneSpec wanted, boolean keepsVolumeQuota) throws IOException {
     VolumeTags.checkNoSettings(wanted.tags());
     return change(
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
           ResolvedSnapshot.warnIfUnreliable(context, names, source);
-          var kept = keepsVolumeQuota ? quotaOfVolume(names, source) : PropertyValues.NONE;
           var change =
               new Change.CreateClone(
                   source.uuid(),
                   wanted.name(),
                   wanted.active(),
                   new TreeSet<>(wanted.tags()),
-                  VolumeSettings.of(kept.with(wanted.properties())),
+                  VolumeSettings.of(wanted.properties()),
                   null);
           return ChangeSet.of(change)
               .withSummary("'%s' is a clone of '%s'".formatted(wanted.name(), source.name()));
         });
-  }
-
-  /// A snapshot records the other properties that clones keep.
-  private static PropertyValues quotaOfVolume(VolumeNameResolver names, Volume source) {
-    return names
-        .anyOrigin(source)
-        .filter(_ -> source.isSnapshot() && source.properties().isDefault(PropertyTable.QUOTA))
-        .map(volume -> volume.properties().filter(PropertyTable.QUOTA::equals).withoutDefaults())
-        .orElse(PropertyValues.NONE);
   }
 
   /// Renames a volume.

@@ -26,7 +26,7 @@ class PropertiesPageTest {
       The source of a value is `default`, `local` if it differs from the default, `inherited` if a snapshot has it from its volume, or `configuration`.
       *Kept by* lists what gives the value to a new volume or pool: a clone of the volume, a [migration](../how-to/migration.md), or the restore of a
       [backup](../how-to/backups.md). The value is copied, and does not follow later changes. A snapshot in a Lumeo pool has no quota unless you set one for its clones, so
-      `volume clone` gives its clone the current quota of the snapshot's volume. `snapshot restore` and the container plugins do not.
+      its clones get the current quota of its volume, also from `snapshot restore` and the container plugins.
 
       ## Volumes
 
