@@ -296,6 +296,23 @@ class PoolCheckCommandTest {
   }
 
   @Test
+  void doctorReportsAReplacedOrMissingOriginWithoutAServer() throws IOException {
+    var origin = Files.writeString(directory.resolve("golden.img"), "a".repeat(4096));
+    ok("volume", "create", "w", "1M", "--external-origin", origin.toString());
+
+    Files.writeString(origin, "b".repeat(4096));
+    var replaced = lumeo.run("doctor");
+    assertThat(replaced.exitCode()).isNotZero();
+    assertThat(replaced.out()).contains("golden.img", "changed");
+
+    Files.delete(origin);
+    assertThat(lumeo.run("doctor").out()).contains("golden.img");
+
+    Files.writeString(origin, "a".repeat(4096));
+    assertThat(lumeo.run("doctor").out()).doesNotContain("golden.img");
+  }
+
+  @Test
   void aDumpThatCannotBeWrittenFails() throws IOException {
     var closed = Writer.nullWriter();
     closed.close();

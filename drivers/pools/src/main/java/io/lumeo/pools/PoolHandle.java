@@ -91,6 +91,11 @@ public class PoolHandle implements Closeable {
     return volumes;
   }
 
+  /// Whether a server has the pool open.
+  boolean isServed() {
+    return !exportController.equals(NbdExportController.NONE);
+  }
+
   /// Volumes, clones and snapshots, by name.
   public List<ThinVolume> list() {
     return index().all().stream().map(IndexedVolume::volume).toList();

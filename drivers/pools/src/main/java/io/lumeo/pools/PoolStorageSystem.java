@@ -8,6 +8,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.pools.SharedPoolConnection.PoolTask;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.PlanRecovery;
@@ -31,6 +32,7 @@ import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.naming.VolumeTags;
@@ -55,6 +57,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -193,7 +197,39 @@ public final class PoolStorageSystem
   @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageException {
-    return new HealthCheckResult(inventory(), List.of());
+    return withPool(pool -> {
+      var inventory = inventory();
+      var problems = new ProblemCollector(inventory);
+      if (!pool.isServed()) { // a server watches the origins itself
+        checkOrigins(pool, inventory, problems);
+      }
+      return problems.result();
+    });
+  }
+
+  /// Reports each missing or changed external origin once, for a volume that has it.
+  private static void checkOrigins(
+      PoolHandle pool, Inventory inventory, ProblemCollector problems) {
+    var checked = new HashSet<String>();
+    var withOrigin =
+        pool.index().all().stream()
+            .filter(one -> one.volume().externalOrigin() != null)
+            .sorted(Comparator.comparing(one -> one.volume().isSnapshot()))
+            .toList();
+    for (var one : withOrigin) {
+      var content = one.volume().originFingerprint();
+      var volume = inventory.volume(one.uuid()).orElse(null);
+      if (content != null
+          && volume != null
+          && checked.add(content.digest() + one.volume().externalOrigin())) {
+        try {
+          pool.volumes().verifyOrigin(one.volume());
+        } catch (IOException e) {
+          var failure = StorageException.from("read its external origin", e);
+          problems.add(ProblemCode.VOLUME_FAILED, volume, failure.problem().detail(), List.of());
+        }
+      }
+    }
   }
 
   @Override

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// holes. Each is opened once, on first use.
 ///
 /// An open on a dead mount never returns, so it runs on its own thread, and callers wait for it
-/// without locks, and only while it makes progress. All methods but [#fingerprint], [#await] and
-/// [#stopWaiting] need the lock of the [VolumeRegistry].
+/// without locks, and only while it makes progress. All methods but [#fingerprint], [#verify],
+/// [#await] and [#stopWaiting] need the lock of the [VolumeRegistry].
 final class ExternalOriginCache implements Closeable {
   private static final System.Logger LOG = System.getLogger(ExternalOriginCache.class.getName());
 
@@ -96,9 +96,19 @@ final class ExternalOriginCache implements Closeable {
   /// Returns the fingerprint of a new volume's origin, and stores its checksums. It reads the
   /// origin unless that is among `known`.
   OriginFingerprint fingerprint(String path, List<OriginFingerprint> known) throws IOException {
-    var opening = openInBackground(path, null, known, checksums);
+    return awaitFingerprint(openInBackground(path, null, known, checksums));
+  }
+
+  /// Checks that an origin has this content, and stores nothing.
+  ///
+  /// @throws StorageException.Damaged if it has other content
+  void verify(String path, OriginFingerprint expected) throws IOException {
+    var _ = awaitFingerprint(openInBackground(path, expected.digest(), List.of(expected), null));
+  }
+
+  private OriginFingerprint awaitFingerprint(Opening opening) throws IOException {
     try {
-      await(path, opening);
+      await(opening.path, opening);
       return opening.result.resultNow().fingerprint();
     } finally {
       release(opening);

@@ -354,6 +354,12 @@ public final class ThinVolumeManager implements Closeable {
     return registry.hasOriginChanged(volume);
   }
 
+  /// Fails if a volume's external origin is missing, or is a file with other content. Waits while a
+  /// file with a new change stamp is read.
+  public void verifyOrigin(ThinVolume volume) throws IOException {
+    registry.verifyOrigin(volume);
+  }
+
   /// Returns the holders of the volumes.
   public VolumeHolderTable holders() {
     return holders;

@@ -565,6 +565,23 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
+  /// See [ThinVolumeManager#verifyOrigin]. The caller must not hold the lock.
+  void verifyOrigin(ThinVolume volume) throws IOException {
+    var path = volume.externalOrigin();
+    var expected = volume.originFingerprint();
+    if (path == null || expected == null || catalog.foreignOwner().isPresent()) {
+      return;
+    }
+    // An origin with a stamp is a file, so a dead mount cannot block this thread.
+    boolean isDevice =
+        expected.stamp() == null
+            && Files.exists(Path.of(path))
+            && !Files.isRegularFile(Path.of(path));
+    if (!isDevice) {
+      externalOrigins.verify(path, expected);
+    }
+  }
+
   ExternalOriginCache externalOrigins() {
     return externalOrigins;
   }
