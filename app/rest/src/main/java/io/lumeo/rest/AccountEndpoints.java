@@ -4,6 +4,7 @@ import static io.lumeo.http.HttpBodyType.many;
 import static io.lumeo.http.HttpBodyType.one;
 
 import io.lumeo.accounts.AccountService;
+import io.lumeo.accounts.ApiToken;
 import io.lumeo.accounts.LoginResult;
 import io.lumeo.accounts.User;
 import io.lumeo.accounts.UserSession;
@@ -50,6 +51,7 @@ record AccountEndpoints(
     boolean isEncrypted,
     List<ApiRoute> allRoutes)
     implements EndpointGroup {
+  private static final System.Logger LOG = System.getLogger(AccountEndpoints.class.getName());
   private static final String SESSION = "/api/v1/session";
   private static final String PROVIDER = SESSION + "/provider";
   private static final String USERS = "/api/v1/users";
@@ -268,8 +270,11 @@ record AccountEndpoints(
     var change = call.body(UserUpdateRequest.class);
     var name = call.pathParam("user");
     var changed = accounts.changeUser(name, change.role(), change.password());
-    return ApiResponse.ok(
-        change.disabled() == null ? changed : accounts.disableUser(name, change.disabled()));
+    if (change.disabled() == null) {
+      return ApiResponse.ok(changed);
+    }
+    var response = ApiResponse.ok(accounts.disableUser(name, change.disabled()));
+    return change.disabled() ? withRemainingTokens(response, name) : response;
   }
 
   /// Requires the current password, in case the screen was left unlocked. The user must log in
@@ -302,8 +307,28 @@ record AccountEndpoints(
   }
 
   private ApiResponse removeUser(RequestContext call) throws IOException {
-    accounts.removeUser(call.pathParam("user"));
-    return ApiResponse.noContent();
+    var name = call.pathParam("user");
+    accounts.removeUser(name);
+    return withRemainingTokens(ApiResponse.noContent(), name);
+  }
+
+  /// Names the tokens of a user who has lost access. The API promises that they stay valid: they
+  /// belong to programs, such as a backup job, that must not stop when an administrator leaves.
+  private ApiResponse withRemainingTokens(ApiResponse response, String user) {
+    var tokens = accounts.tokensCreatedBy(user);
+    for (var token : tokens) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "user {0} has lost access, but the token {1} ({2}) that this user created stays valid;"
+              + " revoke it if the user may still have its secret",
+          user,
+          token.name(),
+          token.id());
+    }
+    var ids = tokens.stream().map(ApiToken::id).toList();
+    return ids.isEmpty()
+        ? response
+        : response.withHeader("Lumeo-Remaining-Tokens", String.join(", ", ids));
   }
 
   // Tokens

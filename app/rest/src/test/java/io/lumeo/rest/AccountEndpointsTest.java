@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
+import io.lumeo.http.UserRole;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.property.VolumeSettings;
 import java.net.http.HttpResponse;
@@ -264,6 +265,23 @@ class AccountEndpointsTest {
     assertThat(response.statusCode()).isEqualTo(429);
     assertThat(Integer.parseInt(response.headers().firstValue("Retry-After").orElseThrow()))
         .isBetween(1, 601);
+  }
+
+  @Test
+  void disablingOrRemovingAUserNamesTheTokensThatStayValid() throws Exception {
+    user("ada", "administrator");
+    var own = api.accounts.issue("ci", UserRole.VIEWER, List.of(), null, "ada");
+    api.accounts.issue("other", UserRole.VIEWER, List.of(), null, "bob");
+
+    var disabled = api.sendAsOwner("PUT", "/api/v1/users/ada", "{\"disabled\":true}");
+    var removed = api.sendAsOwner("DELETE", "/api/v1/users/ada", "");
+
+    assertThat(removed.statusCode()).isEqualTo(204);
+    for (var response : List.of(disabled, removed)) {
+      assertThat(response.headers().firstValue("Lumeo-Remaining-Tokens"))
+          .contains(own.token().id());
+    }
+    assertThat(api.accounts.token(own.secret())).isPresent();
   }
 
   @Test

@@ -323,6 +323,15 @@ public final class AccountService {
     return store.tokens();
   }
 
+  /// Returns the unexpired tokens that a user has created. They outlive the user.
+  public List<ApiToken> tokensCreatedBy(String user) {
+    var now = now();
+    return tokens().stream()
+        .filter(token -> token.createdBy().equals(user))
+        .filter(token -> token.expiresAt() == null || token.expiresAt().isAfter(now))
+        .toList();
+  }
+
   /// Issues a token.
   ///
   /// @param scopes the resources it is limited to; empty for no limit
