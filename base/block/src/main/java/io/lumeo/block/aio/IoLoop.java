@@ -38,8 +38,8 @@ public final class IoLoop implements IoQueue {
   /// A socket counts as active for so long after it was served.
   private static final long ACTIVE_NANOS = Duration.ofMillis(100).toNanos();
 
-  /// Keeps the sockets and the disk busy while tasks keep coming.
-  private static final int TASKS_PER_ROUND = 256;
+  /// The time for the tasks of a round. Longer batches leave the clients and the disk idle.
+  private static final long TASKS_NANOS = Duration.ofNanos(100_000).toNanos();
 
   private static final System.Logger LOG = System.getLogger(IoLoop.class.getName());
 
@@ -185,9 +185,12 @@ public final class IoLoop implements IoQueue {
       isSignaled.set(false);
       kernel.reap();
     }
-    for (int count = 0; count < TASKS_PER_ROUND && !tasks.isEmpty(); count++) {
+    for (long start = System.nanoTime(); !tasks.isEmpty(); ) {
       if (!runTask(tasks.remove())) {
         return false;
+      }
+      if (System.nanoTime() - start > TASKS_NANOS) {
+        break;
       }
     }
     if (kernel.hasBatch() && !runTask(kernel::submitBatch)) {
