@@ -12,6 +12,8 @@ import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.storage.content.VolumeRange;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -35,6 +37,8 @@ public final class TemporaryMount implements Closeable {
   private static final Path RECORDS = Path.of("/run/lumeo-temporary-mounts");
   private static final Set<String> FILE_SYSTEM_TYPES =
       Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "vfat", "exfat");
+
+  private static final short BOOT_SIGNATURE = 0x55aa;
 
   private final Deque<Closeable> resources = new ArrayDeque<>();
   private final Path record;
@@ -75,6 +79,9 @@ public final class TemporaryMount implements Closeable {
             device,
             device.sizeBytes(),
             LuksHeader.read(device).isPresent() ? Decryption.with(keyFile) : null);
+    if (whole.decryption() == null && !hasBootSignature(device)) {
+      return new TreeMap<>(Map.of(0, whole));
+    }
     try (var attached =
         create(mount ->
             DEVICES.attach(
@@ -112,6 +119,13 @@ public final class TemporaryMount implements Closeable {
       }
       return partitions.isEmpty() ? new TreeMap<>(Map.of(0, whole)) : partitions;
     }
+  }
+
+  /// An MBR ends with it, also the protective one of a GPT disk.
+  private static boolean hasBootSignature(BlockDevice device) throws IOException {
+    var sector = new byte[BlockDevice.SECTOR_BYTES];
+    device.read(0, MemorySegment.ofArray(sector));
+    return ByteBuffer.wrap(sector).getShort(sector.length - Short.BYTES) == BOOT_SIGNATURE;
   }
 
   /// Mounts the file system of a device.
