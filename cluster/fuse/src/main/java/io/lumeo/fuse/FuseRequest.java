@@ -3,6 +3,7 @@ package io.lumeo.fuse;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.FuseOpcode;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;

@@ -1,6 +1,7 @@
 package io.lumeo.fuse;
 
 import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.FuseOpcode;
 import io.lumeo.cluster.files.VersionedFileStore;
 import java.io.IOException;
 import java.time.Instant;
@@ -121,7 +122,7 @@ final class FuseRequestHandler {
       case READDIR -> list(in);
       case RELEASEDIR -> emptyReplyAfter(() -> openDirectories.remove(in.u64()));
       case SYMLINK, LINK, MKNOD -> throw new FuseException(Errno.EOPNOTSUPP);
-      case OTHER -> throw new FuseException(Errno.ENOSYS);
+      case FALLOCATE, OTHER -> throw new FuseException(Errno.ENOSYS);
     };
   }
 

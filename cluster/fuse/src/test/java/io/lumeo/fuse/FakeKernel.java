@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.linux.FuseOpcode;
 import io.lumeo.cluster.files.VersionedFileStore;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -169,7 +170,7 @@ final class FakeKernel implements ProcessInspector, AutoCloseable {
   ByteBuffer call(FuseOpcode opcode, long node, Object... fields) throws FuseException {
     var out = ByteBuffer.allocate(4096).order(ByteOrder.nativeOrder());
     out.putInt(0)
-        .putInt(opcode.number)
+        .putInt(opcode.number())
         .putLong(7)
         .putLong(node)
         .putLong(0)

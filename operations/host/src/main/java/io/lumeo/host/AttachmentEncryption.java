@@ -34,7 +34,6 @@ public final class AttachmentEncryption {
 
   private static final String CIPHERTEXT = "ciphertext";
   private static final String SECRET = "key";
-  private static final int ENOSYS = 38;
 
   /// The result of [#unlock].
   public record Unlocked(String keyFile, int headerBytes) {}
@@ -110,13 +109,13 @@ public final class AttachmentEncryption {
     throw new StorageException.Denied(problem);
   }
 
-  /// Records the key. The proxy of an NBD device gets a copy, because it must be restarted without
-  /// the original.
+  /// Records the key. A proxy that decrypts gets a copy, because it must be restarted without the
+  /// original.
   public void useKey(LuksHeader header, LuksKeyFile key) throws IOException {
     var temporary = proxy.directory().resolve("unlocking");
     Files.write(temporary, Json.write(new Unlocked(key.name().toString(), header.sizeBytes())));
     Files.move(temporary, stateFile(), StandardCopyOption.ATOMIC_MOVE);
-    if (!proxy.isFuse() && proxy.decrypts(attachment)) {
+    if (proxy.decrypts(attachment)) {
       Files.copy(Path.of(key.argument()), temporary);
       Files.move(temporary, keyCopy(), StandardCopyOption.ATOMIC_MOVE);
     }
@@ -189,7 +188,7 @@ public final class AttachmentEncryption {
                 "node-name",
                 PLAINTEXT_NODE,
                 "file",
-                proxy.isFuse() ? withoutHolePunching(luks) : luks,
+                luks,
                 "discard",
                 "unmap",
                 "read-only",
@@ -204,18 +203,6 @@ public final class AttachmentEncryption {
         monitor.execute("blockdev-add", options);
       }
     }
-  }
-
-  /// A loop device zeroes by punching a hole. QEMU 7.2 makes that a discard, which its LUKS driver
-  /// ignores, and reports success. After `ENOSYS`, the kernel writes the zeroes instead.
-  private static Map<String, ?> withoutHolePunching(Map<String, ?> node) {
-    return Map.of(
-        "driver",
-        "blkdebug",
-        "image",
-        node,
-        "inject-error",
-        List.of(Map.of("event", "none", "iotype", "discard", "errno", ENOSYS)));
   }
 
   private static void disconnect(QemuMonitor monitor) throws IOException {

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -175,14 +176,13 @@ final class AttachmentSupervisor implements Closeable {
   private void checkLinks(Map<String, Path> byBackend) throws IOException {
     var direct =
         states.keySet().stream().map(devices::stack).filter(it -> it.state().direct()).toList();
-    if (direct.isEmpty()) {
+    if (direct.stream()
+        .noneMatch(it -> it.transport(byBackend).filter(KernelDevices::isNbd).isPresent())) {
       close(); // the subscription would not survive a reload of the module
-      return;
-    }
-    if (links == null) {
+    } else if (links == null) {
       links = devices.kernel.monitorLinks();
     }
-    var isDead = links.poll();
+    Predicate<Path> isDead = links == null ? _ -> false : links.poll();
     for (var stack : direct) {
       var state = Objects.requireNonNull(states.get(stack.attachment()));
       var transport = stack.transport(byBackend);

@@ -55,7 +55,7 @@ public final class DeviceAttacher {
 
   public static final String DETACHED = "it was detached by force; unmount it on this host";
   static final String ABORTED = "it was disconnected from its server";
-  static final String PROXY_EXITED = "its qemu-storage-daemon has exited";
+  static final String PROXY_EXITED = "a process that serves its device has exited";
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
   private static final Duration POLL = Duration.ofMillis(20);
@@ -364,6 +364,7 @@ public final class DeviceAttacher {
         proxy(directory).reconnect(moved);
       }
       new AttachmentRecordFile(directory).replace(moved);
+      stack(moved).redirectBridge();
       if (isServed && stack(moved).state().direct()) {
         var _ = services.request(moved, NbdControlRequest.Operation.DISCONNECT);
         stack(moved).reconnect();
@@ -466,6 +467,7 @@ public final class DeviceAttacher {
       stack(attachment.get()).removeDevices();
     }
     proxy(directory).stop();
+    services.bridge(directory).stop();
     if (attachment.filter(it -> it.source().hasHolder()).isPresent()) {
       releaseOrDefer(directory, attachment.get());
     }
@@ -528,7 +530,7 @@ public final class DeviceAttacher {
     }
   }
 
-  /// Restarts the proxy of an NBD device whose I/O waits for one.
+  /// Restarts the proxy of a device whose I/O waits for one.
   void recover(Attachment attachment) throws IOException {
     if (!hasLostProxy(attachment)) {
       return;

@@ -3,6 +3,7 @@ package io.lumeo.host;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.filesystem.FileSystemCommands;
+import io.lumeo.host.bridge.LoopBridge;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.records.AttachmentRecordFile;
 import io.lumeo.host.records.StackState;
@@ -20,8 +21,9 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/// The layers that present one volume as a block device: a [VolumeProxy] unless the kernel connects
-/// directly, an NBD or loop device as the *transport*, and dm-crypt if that decrypts.
+/// The layers that present one volume as a block device: a [VolumeProxy] unless the server is
+/// reached directly, the *transport*, and dm-crypt if that decrypts. The transport is an NBD
+/// device, or a loop device on a [LoopBridge].
 ///
 /// It keeps no state in memory, and every method can be repeated after a crash. Those that change
 /// it need the attachment's lock, except for [#reconnect] and [#abort].
@@ -45,7 +47,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   }
 
   Optional<Path> transport(Map<String, Path> devices) {
-    return Stream.of(directory, directBackend(), proxy().file())
+    return Stream.of(directory, directBackend(), bridge().file())
         .map(backend -> devices.get(backend.toString()))
         .filter(Objects::nonNull)
         .findFirst();
@@ -64,15 +66,12 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
             && !source.readOnly()
             && host.kernel.enableCrypt();
     boolean direct =
-        hasNbd
-            && serverExport().isPresent()
+        serverExport().isPresent()
             && !attachment.hasOverlay()
             && (dmCrypt || !attachment.decrypts());
     update(state -> state.withLayers(direct, dmCrypt));
-    if (!hasNbd) {
-      proxy().startFuse(attachment);
-    } else if (!direct) {
-      proxy().startNbd(attachment);
+    if (!direct) {
+      proxy().start(attachment);
     }
     if (attachment.hasOverlay()) {
       replayJournal(connect(hasNbd, false, false));
@@ -97,22 +96,29 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Makes the top show the size of a volume that has grown.
   void grow(long volumeBytes, long plaintextBytes) throws IOException {
     var transport = transport().orElseThrow(this::gone);
-    long transportBytes = state().dmCrypt() ? volumeBytes : plaintextBytes;
+    if (KernelDevices.isLoop(transport) && !bridge().wasStarted()) {
+      growFuseExport(state().dmCrypt() ? volumeBytes : plaintextBytes);
+    } else if (!isDirect()) {
+      proxy().kill(); // the size of QEMU's export is fixed
+      resume();
+    }
+    if (bridge().wasStarted()) {
+      bridge().grow();
+    }
     if (KernelDevices.isLoop(transport)) {
-      proxy().resize(attachment, transportBytes);
-      host.await(
-          () -> Files.size(proxy().file()) >= transportBytes); // FUSE caches the size for a second
       host.kernel.grow(transport, transportName());
     } else {
-      if (!isDirect()) {
-        proxy().kill(); // the size of QEMU's export is fixed
-        resume();
-      }
       host.kernel.growNbd(transport, export(), transportName());
     }
     if (state().dmCrypt()) {
       host.kernel.grow(crypt().orElseThrow(this::gone), cryptName());
     }
+  }
+
+  /// Release 0.4.0 has put its loop devices on the proxy itself.
+  private void growFuseExport(long sizeBytes) throws IOException {
+    proxy().resize(attachment, sizeBytes);
+    host.await(() -> Files.size(bridge().file()) >= sizeBytes); // FUSE caches it for a second
   }
 
   /// Makes the top disappear at its last close. The daemon then removes the other layers.
@@ -165,26 +171,31 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   }
 
   private void failIo(Optional<Path> transport) throws IOException {
-    if (transport.isPresent() && isDirect() && attachment.source().hasHolder()) {
-      var _ = SERVER_CALLS.ask(attachment, this::closeAtServer);
-    }
     if (transport.filter(KernelDevices::isNbd).isPresent()) {
+      if (isDirect() && attachment.source().hasHolder()) {
+        var _ = SERVER_CALLS.ask(attachment, this::closeAtServer);
+      }
       disconnect(transport.get());
     }
+    bridge().kill();
     proxy().kill();
   }
 
+  /// Whether its proxy or its bridge has exited.
   boolean hasLostProxy() throws IOException {
+    if (bridge().wasStarted() && !bridge().isRunning()) {
+      return true;
+    }
     return !attachment.isOwnDevice()
         && !isDirect()
         && (state().link() == Link.RESUMING || !proxy().isRunning());
   }
 
-  /// Whether it survives its proxy. A FUSE file does not.
+  /// Whether the transport would take a new proxy. A FUSE file ends with its process.
   boolean canResume() throws IOException {
     return !state().isAborted()
         && !attachment.isUnreadable()
-        && transport().filter(KernelDevices::isNbd).isPresent();
+        && (transport().filter(KernelDevices::isNbd).isPresent() || bridge().isRunning());
   }
 
   /// Restarts a dead proxy. Returns false if the device is lost.
@@ -192,8 +203,8 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     if (hasLostProxy() && canResume()) {
       update(state -> state.transitionTo(Link.RESUMING));
       proxy().kill(); // an interrupted start may have left one without an export
-      proxy().startNbd(attachment);
-      host.kernel.reconnect(transport().orElseThrow(this::gone), export(), transportName());
+      proxy().start(attachment);
+      offerConnection(transport().orElseThrow(this::gone));
       update(state -> state.transitionTo(Link.CONNECTED));
     }
     return !state().isAborted() && !hasLostProxy();
@@ -204,11 +215,26 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   void reconnect() throws IOException {
     var transport = isDirect() ? transport().orElse(null) : null;
     if (transport != null && !state().isAborted() && !attachment.isUnreadable()) {
-      host.kernel.reconnect(transport, export(), transportName());
+      offerConnection(transport);
     }
     // An abort may have been interrupted, or overtaken by the new connection.
-    if (transport != null && state().isAborted()) {
+    if (transport != null && state().isAborted() && KernelDevices.isNbd(transport)) {
       disconnect(transport);
+    }
+  }
+
+  /// Gives a bridge the current address. It reconnects by itself.
+  void redirectBridge() throws IOException {
+    if (bridge().wasStarted()) {
+      bridge().redirect(export());
+    }
+  }
+
+  private void offerConnection(Path transport) throws IOException {
+    if (KernelDevices.isNbd(transport)) {
+      host.kernel.reconnect(transport, export(), transportName());
+    } else {
+      redirectBridge();
     }
   }
 
@@ -225,9 +251,14 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
 
   private Path connect(boolean hasNbd, boolean readOnly, boolean withPartitions)
       throws IOException {
-    return hasNbd
-        ? host.kernel.createNbd(export(), transportName(), readOnly)
-        : host.kernel.createLoop(proxy().file(), readOnly, withPartitions);
+    if (hasNbd) {
+      return host.kernel.createNbd(export(), transportName(), readOnly);
+    }
+    if (!bridge().wasStarted()) {
+      // QEMU zeroes by writing ciphertext, so each discard would allocate.
+      bridge().start(export(), !attachment.decrypts() || state().dmCrypt());
+    }
+    return host.kernel.createLoop(bridge().file(), readOnly, withPartitions);
   }
 
   /// Removes the transport, or returns false if a program keeps it open.
@@ -323,6 +354,10 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
 
   private VolumeProxy proxy() {
     return host.proxy(directory);
+  }
+
+  private LoopBridge bridge() {
+    return host.services.bridge(directory);
   }
 
   private void update(UnaryOperator<StackState> change) throws IOException {

@@ -1,15 +1,19 @@
 package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.host.bridge.LoopBridge;
 import io.lumeo.nbd.NbdControlRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// The processes that an attachment needs, apart from the caller: its proxy, its server, and the
-/// daemon. Thread-safe.
+/// The processes that an attachment needs, apart from the caller: its proxy, its bridge, its
+/// server, and the daemon. Thread-safe.
 interface HostServices {
   /// The proxy of the attachment in this directory, which need not be running.
   VolumeProxy proxy(Path directory);
+
+  /// The bridge of the attachment in this directory, which need not be running.
+  LoopBridge bridge(Path directory);
 
   /// Records an attachment at its server, if it has a holder.
   ///

@@ -3,6 +3,8 @@ package io.lumeo.host;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.host.bridge.BridgeProcess;
+import io.lumeo.host.bridge.LoopBridge;
 import io.lumeo.nbd.NbdControlRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +32,11 @@ final class LinuxHostServices implements HostServices {
   @Override
   public VolumeProxy proxy(Path directory) {
     return new QemuProxy(directory, tools);
+  }
+
+  @Override
+  public LoopBridge bridge(Path directory) {
+    return new BridgeProcess(directory, tools);
   }
 
   @Override

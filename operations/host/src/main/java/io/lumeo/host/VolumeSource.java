@@ -9,7 +9,6 @@ import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.text.ProcessText;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.ServerCalls;
@@ -35,7 +34,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -384,17 +382,13 @@ public record VolumeSource(
     return options;
   }
 
-  /// The environment that QEMU needs: it has no options for a Ceph keyring or for partial discards.
-  List<String> environment(boolean trimZeroes) {
-    var variables = new ArrayList<String>();
-    var rbd = RbdAddress.parse(address);
-    rbd.map(it -> it.options().get("keyring"))
-        .ifPresent(file -> variables.add("CEPH_KEYRING=" + file));
-    if (rbd.isPresent() && trimZeroes) {
-      var inherited = ProcessText.variable("CEPH_ARGS").orElse("");
-      variables.add("CEPH_ARGS=" + inherited + " --rbd_skip_partial_discard=false");
-    }
-    return variables;
+  /// The environment that QEMU needs: it has no option for a Ceph keyring.
+  List<String> environment() {
+    return RbdAddress.parse(address)
+        .map(it -> it.options().get("keyring"))
+        .map(file -> "CEPH_KEYRING=" + file)
+        .stream()
+        .toList();
   }
 
   private Map<String, Object> nbdOptions(Map<String, ?> server, String export, boolean trimZeroes) {

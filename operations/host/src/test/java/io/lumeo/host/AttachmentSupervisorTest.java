@@ -37,7 +37,7 @@ class AttachmentSupervisorTest {
   /// device is harmed, and the daemon must then repair everything.
   @SeededTest(seeds = 60)
   void everyDeviceIsServedAndNothingElseRemains(Random random) throws IOException {
-    host.hasNbd = random.nextInt(4) > 0;
+    host.hasNbd = random.nextBoolean();
     host.isLocal = random.nextBoolean();
     host.isEncrypted = random.nextInt(3) == 0;
     for (int round = 0; round < 8; round++) {
@@ -58,6 +58,10 @@ class AttachmentSupervisorTest {
 
       assertThat(host.mapped).hasSize(host.isEncrypted ? host.devices.size() : 0);
       assertThat(host.proxies).isSubsetOf(host.devices.keySet());
+      assertThat(host.bridges).isSubsetOf(host.devices.keySet());
+      if (!host.isLocal) {
+        assertThat(host.proxies).as("the proxies of bridges").containsAll(host.bridges);
+      }
       assertThat(host.holders).hasSameSizeAs(host.devices.keySet());
       assertThat(host.attacher.records(_ -> true)).hasSameSizeAs(host.holders);
       assertThat(host.devices.values())
@@ -74,7 +78,7 @@ class AttachmentSupervisorTest {
 
   private void act(Random random, String id) throws IOException {
     try {
-      switch (random.nextInt(13)) {
+      switch (random.nextInt(14)) {
         case 0, 1, 2 -> host.mount(id);
         case 3, 4 -> host.unmount(id);
         case 5 -> host.attacher.detach(id);
@@ -86,6 +90,7 @@ class AttachmentSupervisorTest {
         }
         case 9 -> host.restartServer();
         case 10 -> addUnknownFields(id);
+        case 11 -> host.bridge(host.attacher.directory(id)).kill();
         default -> supervisor.tick();
       }
     } catch (StorageException | SimulatedDevices.Killed _) {
@@ -296,6 +301,23 @@ class AttachmentSupervisorTest {
 
     assertThat(host.calls).containsExactly("grow /dev/nbd0", "grow /dev/dm-0");
     assertThat(host.proxies).isEmpty();
+  }
+
+  @Test
+  void loopDeviceOfALocalVolumeNeedsOnlyItsBridge() throws IOException {
+    host.hasNbd = false;
+    host.isLocal = true;
+    host.mount("a");
+    var stack = host.attacher.stack(host.attacher.records(_ -> true).getFirst());
+
+    stack.grow(1024, 1024);
+    assertThat(host.calls).containsExactly("grow the bridge", "grow /dev/loop0");
+    assertThat(host.proxies).isEmpty();
+    assertThat(stack.hasLostProxy()).isFalse();
+
+    host.bridges.clear();
+    assertThat(stack.hasLostProxy()).isTrue();
+    assertThat(stack.resume()).isFalse();
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.HolderRequest.RequestState;
+import io.lumeo.host.bridge.LoopBridge;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
@@ -55,6 +56,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   final Map<String, Device> mapped = new TreeMap<>();
 
   final Set<Path> proxies = new TreeSet<>();
+  final Set<Path> bridges = new TreeSet<>();
   final Set<String> holders = new TreeSet<>();
   final List<String> calls = new ArrayList<>();
   final DeviceAttacher attacher;
@@ -119,11 +121,11 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   void killProxy(Path directory) {
     proxies.remove(directory);
     Optional.ofNullable(devices.get(directory))
-        .filter(it -> !it.isDirect)
+        .filter(it -> !it.isDirect && KernelDevices.isNbd(it.path))
         .ifPresent(device -> device.isConnected = false);
   }
 
-  /// A proxy reconnects by itself.
+  /// Proxies and bridges reconnect by themselves.
   void restartServer() {
     for (var device : devices.values()) {
       if (device.isDirect && device.isConnected) {
@@ -207,7 +209,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     var all = new HashMap<String, Path>();
     devices.forEach((directory, device) ->
         all.put(
-            KernelDevices.isNbd(device.path) ? device.backend : proxy(directory).file().toString(),
+            KernelDevices.isNbd(device.path) ? device.backend : bridge(directory).file().toString(),
             device.path));
     mapped.forEach((name, device) -> all.put(name, device.path));
     return all;
@@ -243,6 +245,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public LinkMonitor monitorLinks() throws IOException {
     step();
+    assertThat(hasNbd).as("has a module to monitor").isTrue();
     deadLinks.clear();
     return new LinkMonitor() {
       @Override
@@ -277,6 +280,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
 
   @Override
   public Path createLoop(Path file, boolean readOnly, boolean withPartitions) throws IOException {
+    assertThat(bridges).contains(file.getParent());
     return create("/dev/loop", file.getParent());
   }
 
@@ -327,6 +331,11 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public VolumeProxy proxy(Path directory) {
     return new SimulatedProxy(directory, this);
+  }
+
+  @Override
+  public LoopBridge bridge(Path directory) {
+    return new SimulatedBridge(directory, this);
   }
 
   @Override
@@ -417,14 +426,57 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     calls.add("trim");
   }
 
-  private record SimulatedProxy(Path directory, SimulatedDevices host) implements VolumeProxy {
+  private record SimulatedBridge(Path directory, SimulatedDevices host) implements LoopBridge {
     @Override
-    public void startFuse(Attachment attachment) throws IOException {
-      startNbd(attachment);
+    public Path file() {
+      return directory.resolve("disk");
     }
 
     @Override
-    public void startNbd(Attachment attachment) throws IOException {
+    public void start(LocalNbdExport export, boolean canZero) throws IOException {
+      Files.createFile(file());
+      host.reachServer();
+      assertThat(host.proxies.contains(directory)).isEqualTo(export.name().isEmpty());
+      assertThat(host.bridges.add(directory)).as("the only bridge").isTrue();
+    }
+
+    @Override
+    public boolean wasStarted() {
+      return Files.exists(file());
+    }
+
+    @Override
+    public boolean isRunning() {
+      return host.bridges.contains(directory);
+    }
+
+    @Override
+    public void redirect(LocalNbdExport export) throws IOException {
+      host.step();
+    }
+
+    @Override
+    public void grow() throws IOException {
+      host.reachServer();
+      host.calls.add("grow the bridge");
+    }
+
+    @Override
+    public void kill() {
+      host.bridges.remove(directory);
+    }
+
+    @Override
+    public void stop() throws IOException {
+      host.step();
+      assertThat(host.devices).as("devices that lose their bridge").doesNotContainKey(directory);
+      kill();
+    }
+  }
+
+  private record SimulatedProxy(Path directory, SimulatedDevices host) implements VolumeProxy {
+    @Override
+    public void start(Attachment attachment) throws IOException {
       host.reachServer();
       assertThat(host.proxies.add(directory)).as("the only proxy").isTrue();
     }

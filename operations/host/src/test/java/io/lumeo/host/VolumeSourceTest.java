@@ -49,7 +49,7 @@ class VolumeSourceTest {
         .containsAllEntriesOf(
             Map.of("pool", "pool", "namespace", "space", "image", "image", "user", "vm"))
         .doesNotContainKeys("snapshot", "conf");
-    assertThat(source.environment(false)).containsExactly("CEPH_KEYRING=/k");
+    assertThat(source.environment()).containsExactly("CEPH_KEYRING=/k");
   }
 
   @Test

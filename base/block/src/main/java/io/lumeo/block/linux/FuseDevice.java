@@ -87,17 +87,30 @@ public final class FuseDevice implements Closeable {
   /// @throws IOException if polling or reading fails
   public int read(MemorySegment target) throws IOException {
     while (!woken) {
-      long count = LinuxSyscalls.callForLong(READ, descriptor, target, target.byteSize(), 0);
-      if (count == -Errno.EAGAIN) {
-        int ready = LinuxSyscalls.call(POLL, pollFds.address(), 2, FOREVER, 0);
-        check("wait for", ready == -Errno.EINTR ? 0 : ready);
-      } else if (count == -Errno.ENODEV || count == -Errno.ECONNABORTED) {
-        return 0;
-      } else if (count != -Errno.EINTR && count != -Errno.ENOENT) {
-        return (int) check("read", count);
+      int count = readNow(target);
+      if (count != 0) {
+        return Math.max(0, count);
       }
+      int ready = LinuxSyscalls.call(POLL, pollFds.address(), 2, FOREVER, 0);
+      check("wait for", ready == -Errno.EINTR ? 0 : ready);
     }
     return 0;
+  }
+
+  /// Reads a request without waiting.
+  ///
+  /// @return its length in bytes; 0 if there is none; -1 after an unmount
+  public int readNow(MemorySegment target) throws IOException {
+    long count = LinuxSyscalls.callForLong(READ, descriptor, target, target.byteSize(), 0);
+    if (count == -Errno.EAGAIN || count == -Errno.EINTR || count == -Errno.ENOENT) {
+      return 0;
+    }
+    return count == -Errno.ENODEV || count == -Errno.ECONNABORTED ? -1 : (int) check("read", count);
+  }
+
+  /// Returns the descriptor, which is readable while there is a request.
+  public int descriptor() {
+    return descriptor;
   }
 
   /// Sends one complete reply. A reply to an abandoned request is ignored.

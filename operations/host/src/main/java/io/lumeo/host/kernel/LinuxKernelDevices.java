@@ -161,8 +161,10 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
 
   @Override
   public Path createLoop(Path file, boolean readOnly, boolean withPartitions) throws IOException {
-    // No --direct-io: over QEMU's FUSE export it has corrupted scattered small writes.
     var command = new ArrayList<>(List.of("losetup", "--find", "--show"));
+    if (Files.isRegularFile(file)) {
+      command.add("--direct-io=on"); // otherwise it sends one request at a time
+    }
     if (readOnly) {
       command.add("--read-only");
     }

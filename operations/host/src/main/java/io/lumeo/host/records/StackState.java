@@ -2,7 +2,7 @@ package io.lumeo.host.records;
 
 /// The part of an attachment's record that changes: the layers of its device, and their state.
 ///
-/// @param direct whether the kernel connects to the server, without a proxy
+/// @param direct whether the transport connects to the server, without a proxy
 /// @param dmCrypt whether dm-crypt decrypts
 /// @param releasing whether the kernel has been told to remove the transport at its last close
 public record StackState(boolean direct, boolean dmCrypt, boolean releasing, Link link) {

@@ -42,9 +42,9 @@ public final class MountedVolumeBenchmark {
 
   private static final List<Workload> ON_HOST =
       List.of(
-          new Workload("write", "write 512 MiB and sync", THROUGHPUT, Map.of(LOOP, 0.7)),
+          new Workload("write", "write 512 MiB and sync", THROUGHPUT, Map.of(LOOP, 0.8)),
           new Workload("unpack", "unpack a source tree and sync", RATE, Map.of(LOOP, 0.8)),
-          new Workload("scattered", "scattered 4 KiB first writes", RATE, Map.of(LOOP, 0.3)),
+          new Workload("scattered", "scattered 4 KiB first writes", RATE, Map.of(LOOP, 0.5)),
           new Workload("read", "sequential read", THROUGHPUT, Map.of()),
           new Workload("append", "4 KiB flushed append", RATE, Map.of()));
   private static final List<Workload> IN_GUEST =

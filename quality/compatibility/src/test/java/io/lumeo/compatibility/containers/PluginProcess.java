@@ -2,6 +2,8 @@ package io.lumeo.compatibility.containers;
 
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.testing.ExternalTool;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -36,19 +38,25 @@ public final class PluginProcess implements AutoCloseable {
     start();
   }
 
-  /// The attachments' daemons that are connected to a server in `directory`.
+  /// The proxies and bridges that are connected to a server in `directory`.
   public static List<ProcessHandle> proxies(Path directory) {
     return ProcessHandle.allProcesses()
-        .filter(process ->
-            process
-                .info()
-                .commandLine()
-                .orElse("")
-                .matches(
-                    ".*qemu-storage-daemon.*lumeo-attachments.*"
-                        + Pattern.quote(directory.toString())
-                        + ".*"))
+        .filter(process -> addressOf(process).contains(directory.toString()))
         .toList();
+  }
+
+  /// A proxy has it in its command line, and a bridge in the file that this names.
+  private static String addressOf(ProcessHandle process) {
+    var command = process.info().commandLine().orElse("");
+    var bridge = Pattern.compile("BridgeServer (/run/lumeo-attachments/\\S+)").matcher(command);
+    try {
+      if (bridge.find()) {
+        return Files.readString(Path.of(bridge.group(1)));
+      }
+    } catch (IOException _) {
+      return ""; // it has exited, or has another /run
+    }
+    return command.matches(".*qemu-storage-daemon.*lumeo-attachments.*") ? command : "";
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.compatibility.containers.PluginProcess;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
@@ -76,11 +77,8 @@ class MountIT {
         .lines()
         .filter(line -> line.contains(scratch.toString()))
         .forEach(left::append);
-    ProcessHandle.allProcesses()
-        .flatMap(process -> process.info().commandLine().stream())
-        .filter(line -> line.contains("qemu-storage-daemon"))
-        .filter(line -> line.contains(served.toString()) || line.contains(scratch.toString()))
-        .forEach(left::append);
+    PluginProcess.proxies(served).forEach(left::append);
+    PluginProcess.proxies(scratch).forEach(left::append);
     return left.toString();
   }
 

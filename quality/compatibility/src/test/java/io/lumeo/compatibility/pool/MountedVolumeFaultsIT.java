@@ -364,16 +364,16 @@ class MountedVolumeFaultsIT {
   void proxyThatHangsAtItsStartIsReplaced() {
     sh(
         """
-        echo kept >mnt/f; lumeo volume umount v; mkdir bin
+        echo kept >mnt/f; lumeo snapshot create v s; mkdir bin
         cat >bin/qemu-storage-daemon <<END
         #!/bin/sh -e
         $(command -v qemu-storage-daemon) "\\$@"
         if mkdir $PWD/hung; then pkill -STOP --pidfile "\\$3"; fi
         END
         chmod +x bin/*
-        PATH=$PWD/bin:$PATH lumeo volume mount v mnt 2>log
+        PATH=$PWD/bin:$PATH lumeo snapshot mount v@s old 2>log
         cat log >&2; grep 'restarting the qemu-storage-daemon' log
-        test -d hung; grep -x kept mnt/f
+        test -d hung; grep -x kept old/f
         """);
   }
 
