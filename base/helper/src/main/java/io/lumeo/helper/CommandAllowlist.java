@@ -146,7 +146,6 @@ public final class CommandAllowlist {
       thin_ls -m --no-headers -o DEV,EXCLUSIVE_BYTES {DEVICE}
       thin_delta -m --thin1 {NUMBER} --thin2 {NUMBER} {DEVICE}
       thin_dump --metadata-snap {DEVICE}
-      thin_dump --metadata-snap --dev-id {NUMBER} {DEVICE}
       thin_dump --repair -o {BACKUP} {DEVICE}
       findmnt --json --bytes --list --types {FILESYSTEMS} --output TARGET,SOURCE,MAJ:MIN,FSTYPE,OPTIONS,USED,AVAIL
       blkid -p -o export -- {DEVICE}+

@@ -353,12 +353,6 @@ public final class LvmStorageSystem
   }
 
   @Override
-  public boolean wasWritten(String snapshot) throws StorageException {
-    var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
-    return withActivePool(snapshot, context -> thin.wasWritten(context, snapshot));
-  }
-
-  @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
       throws StorageException {
     var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);

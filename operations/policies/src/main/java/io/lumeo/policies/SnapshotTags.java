@@ -97,14 +97,6 @@ public final class SnapshotTags {
         || !(snapshot.readOnly() || tags.contains(WRITABLE));
   }
 
-  /// Whether nothing should ever have written to a snapshot. A copy receives its blocks by writes.
-  public static boolean isCreatedReadOnly(SortedSet<String> tags) {
-    return value(tags, NAME) != null
-        && !tags.contains(WRITABLE)
-        && VolumeTags.copySourceIn(tags).isEmpty()
-        && !VolumeTags.isIncompleteCopy(tags);
-  }
-
   /// Those of `tags` that assign a snapshot to its policy.
   public static SortedSet<String> ownership(SortedSet<String> tags) {
     var own = new TreeSet<>(tags);

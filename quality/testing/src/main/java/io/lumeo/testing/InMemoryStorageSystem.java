@@ -450,12 +450,6 @@ public final class InMemoryStorageSystem
     return known(snapshot).blocks.inherited();
   }
 
-  @Override
-  public synchronized boolean wasWritten(String snapshot) throws StorageException {
-    var blocks = known(snapshot).blocks;
-    return !blocks.inherited().equals(blocks.since(new InMemoryVolumeBlocks()).written());
-  }
-
   /// Damages the block at a byte offset of a volume without a write.
   public synchronized void corrupt(String volume, long offset) throws StorageException {
     known(volume).blocks.corrupt(offset);

@@ -53,14 +53,6 @@ public interface VolumeDataAccess {
     return List.of();
   }
 
-  /// Whether the mappings of a thin snapshot show that it was written to after its creation, even
-  /// if it is read-only again. False on a system whose snapshots cannot be made writable.
-  ///
-  /// @param snapshot its UUID
-  default boolean wasWritten(String snapshot) throws StorageException {
-    return false;
-  }
-
   /// The logical sector size of a pool's volumes, in bytes.
   ///
   /// @param pool its uuid

@@ -83,21 +83,6 @@ public record ThinDeltaReader(
     return VolumeRange.normalize(parser.inherited(), volume.sizeBytes());
   }
 
-  /// Whether a thin snapshot has mappings that it has not inherited. False if the pool is too full
-  /// or unhealthy to reserve a metadata snapshot, since deletions are what relieves it.
-  public boolean wasWritten(LvmPlanContext context, String snapshot) throws StorageException {
-    var volume = context.volume(snapshot);
-    var pool = context.volume(volume.poolUuid());
-    try {
-      MetadataSnapshotManager.checkFreeSpace(context.host(), pool);
-    } catch (StorageException.Refused _) {
-      return false; // see above
-    }
-    var parser = new ThinDumpParser(_ -> {});
-    dump(context, volume, parser);
-    return parser.hasOwnMappings();
-  }
-
   /// Visits the mappings of a thin volume that overlap a range.
   public void mappings(
       LvmPlanContext context, String uuid, VolumeRange range, Consumer<MappedRange> visitor)

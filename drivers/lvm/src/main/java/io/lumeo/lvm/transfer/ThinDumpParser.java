@@ -21,7 +21,6 @@ final class ThinDumpParser extends XmlTagChannel {
   private final Consumer<MappedRange> visitor;
   private long blockBytes;
   private long creationTime;
-  private boolean hasOwnMappings;
 
   /// @param visitor receives every mapping, inherited or not
   ThinDumpParser(Consumer<MappedRange> visitor) {
@@ -50,11 +49,6 @@ final class ThinDumpParser extends XmlTagChannel {
     return inherited;
   }
 
-  /// Whether the device has a mapping that was written after its creation.
-  boolean hasOwnMappings() {
-    return hasOwnMappings;
-  }
-
   private void add(String tag, long firstBlock, long dataBlock, long blocks) {
     long begin = firstBlock * blockBytes;
     long end = begin + blocks * blockBytes;
@@ -63,7 +57,6 @@ final class ThinDumpParser extends XmlTagChannel {
     var generation = time < creationTime ? Long.valueOf(time) : null;
     visitor.accept(new MappedRange(begin, end - begin, dataBlock * blockBytes, generation));
     if (generation == null) {
-      hasOwnMappings |= creationTime > 0; // still 0 outside the element of a snapshot
       return;
     }
     if (!inherited.isEmpty() && inherited.getLast().end() == begin) {

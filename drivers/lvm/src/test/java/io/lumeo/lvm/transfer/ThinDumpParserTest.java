@@ -37,25 +37,5 @@ class ThinDumpParserTest {
             new MappedRange(3 << 16, 1 << 16, 41 << 16));
     assertThat(parser.inherited())
         .containsExactly(new VolumeRange(0, 3 << 16), new VolumeRange(4 << 16, 1 << 16));
-    assertThat(parser.hasOwnMappings()).isTrue();
-  }
-
-  @Test
-  void anUntouchedSnapshotHasNoMappingsOfItsOwn() {
-    var parser = new ThinDumpParser(_ -> {});
-
-    parser.write(
-        StandardCharsets.US_ASCII.encode(
-            """
-            <superblock uuid="" time="9" transaction="4" data_block_size="128" nr_data_blocks="0">
-              <def name="7"><single_mapping origin_block="9" data_block="1" time="0"/></def>
-              <device dev_id="2" mapped_blocks="2" transaction="1" creation_time="5" snap_time="8">
-                <single_mapping origin_block="2" data_block="40" time="4"/>
-                <ref name="7"/>
-              </device>
-            </superblock>
-            """));
-
-    assertThat(parser.hasOwnMappings()).isFalse();
   }
 }

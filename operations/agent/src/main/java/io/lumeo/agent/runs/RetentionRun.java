@@ -280,15 +280,6 @@ public final class RetentionRun {
         snapshot.uuid(), new TreeSet<>(), SnapshotTags.ownership(snapshot.tags()));
   }
 
-  /// Whether a snapshot holds data of its own, although its permission no longer shows that. A dry
-  /// run does not ask, because that may activate the pool.
-  static boolean wasWritten(JobRunContext context, Volume snapshot) throws StorageException {
-    return !context.isDry()
-        && snapshot.kind() == Volume.Kind.THIN_SNAPSHOT
-        && SnapshotTags.isCreatedReadOnly(snapshot.tags())
-        && context.system().data().wasWritten(snapshot.uuid());
-  }
-
   private static List<Change.CreateSnapshot> snapshotsIn(Change change) {
     return switch (change) {
       case Change.CreateSnapshot one -> List.of(one);
@@ -299,18 +290,8 @@ public final class RetentionRun {
 
   private JobActionResult delete(Inventory inventory, RetentionCandidate snapshot, String reason)
       throws IOException {
-    var volume = inventory.volume(snapshot.uuid()).orElse(null);
-    boolean isWritten;
-    try {
-      isWritten = volume != null && wasWritten(context, volume);
-    } catch (StorageException e) {
-      return new JobActionResult.Failed(e);
-    }
-    if (volume != null && isWritten) {
-      return release(context.host(), volume);
-    }
     var trash = context.configuration().trash();
-    var kind = volume == null ? null : volume.kind();
+    var kind = inventory.volume(snapshot.uuid()).map(Volume::kind).orElse(null);
     var timeToLive = kind == Volume.Kind.CLASSIC_SNAPSHOT ? trash.classic() : trash.thin();
     var intent = context.intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid());
     return context.attempt(

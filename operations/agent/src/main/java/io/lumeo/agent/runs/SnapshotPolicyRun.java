@@ -338,13 +338,7 @@ final class SnapshotPolicyRun {
   /// Deletes a snapshot permanently, since the trash frees nothing. A snapshot that was restored
   /// from the trash meanwhile is kept.
   private JobActionResult delete(Volume snapshot, String reason) throws IOException {
-    boolean isModified;
-    try {
-      isModified = SnapshotTags.isModified(snapshot) || RetentionRun.wasWritten(context, snapshot);
-    } catch (StorageException e) {
-      return new JobActionResult.Failed(e);
-    }
-    if (isModified) {
+    if (SnapshotTags.isModified(snapshot)) {
       return context.refuse(intent("snapshot.purge", snapshot), "it was renamed or made writable");
     }
     var change = new Change.Delete(snapshot.uuid(), VolumeTags.isInTrash(snapshot.tags()));

@@ -29,7 +29,6 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReplicatedSpace;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -205,25 +204,6 @@ class SnapshotSchedulerTest {
         .containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(fixture.records("snapshot.release").getFirst().entry().reason())
         .contains("warning: wanted was renamed or made writable");
-  }
-
-  @Test
-  void aSnapshotThatWasWrittenAndIsReadOnlyAgainIsReleased() throws Exception {
-    var protection = protection();
-    runNightly(protection, nightly(), 3);
-    var written = snapshots().getFirst().uuid();
-    system.overwrite(written, new VolumeRange(0, 64 << 10));
-
-    for (var day = 4; day <= 9; day++) {
-      at("2026-03-0%dT01:00:00Z".formatted(day));
-      protection.round(nightly());
-    }
-
-    assertThat(snapshots())
-        .filteredOn(snapshot -> !VolumeTags.hasPolicy(snapshot.tags()))
-        .extracting(Volume::uuid)
-        .containsExactly(written);
-    assertThat(fixture.results("snapshot.release")).containsExactly(AuditResult.DONE);
   }
 
   @Test
