@@ -258,7 +258,8 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
       // QEMU zeroes by writing ciphertext, so each discard would allocate.
       bridge().start(export(), !attachment.decrypts() || state().dmCrypt());
     }
-    return host.kernel.createLoop(bridge().file(), readOnly, withPartitions);
+    return host.kernel.createLoop(
+        bridge().file(), readOnly || !bridge().isWritable(), withPartitions);
   }
 
   /// Removes the transport, or returns false if a program keeps it open.
@@ -333,11 +334,14 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
         : Optional.empty();
   }
 
-  /// Only the kernel knows this of an attachment whose record is unreadable.
+  /// Only the kernel or the bridge knows this of an attachment whose record is unreadable.
   private boolean isDirect() throws IOException {
-    return attachment.isUnreadable()
-        ? host.kernel.byBackend().containsKey(directBackend().toString())
-        : state().direct();
+    if (!attachment.isUnreadable()) {
+      return state().direct();
+    }
+    return bridge().wasStarted()
+        ? !bridge().export().socket().equals(proxy().socket())
+        : host.kernel.byBackend().containsKey(directBackend().toString());
   }
 
   private String transportName() throws IOException {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AttachmentSupervisorTest {
@@ -138,6 +139,22 @@ class AttachmentSupervisorTest {
     VOLUMES.forEach(host::unmount);
     supervisor.tick();
     assertThat(host.attacher.root()).isEmptyDirectory();
+  }
+
+  /// An unmount discards the unwritten data of a device that has lost its proxy.
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void unreadableRecordDoesNotMakeAHealthyDeviceLookLost(boolean hasNbd, boolean isLocal)
+      throws IOException {
+    host.hasNbd = hasNbd;
+    host.isLocal = isLocal;
+    host.mount("a");
+    Files.writeString(recordOf("a"), "{");
+    var attachment = host.attacher.records(Attachment::isUnreadable).getFirst();
+
+    assertThat(host.attacher.hasLostProxy(attachment)).isFalse();
+    host.killProxy(host.attacher.directory("a"));
+    assertThat(host.attacher.hasLostProxy(attachment)).isEqualTo(!isLocal);
   }
 
   /// The files are those that release 0.3.0 writes for a direct mount.

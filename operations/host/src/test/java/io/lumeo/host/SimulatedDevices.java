@@ -434,7 +434,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
 
     @Override
     public void start(LocalNbdExport export, boolean canZero) throws IOException {
-      Files.createFile(file());
+      Files.writeString(file(), export.socket().toString());
       host.reachServer();
       assertThat(host.proxies.contains(directory)).isEqualTo(export.name().isEmpty());
       assertThat(host.bridges.add(directory)).as("the only bridge").isTrue();
@@ -448,6 +448,16 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     @Override
     public boolean isRunning() {
       return host.bridges.contains(directory);
+    }
+
+    @Override
+    public LocalNbdExport export() throws IOException {
+      return new LocalNbdExport(Path.of(Files.readString(file())), "", null);
+    }
+
+    @Override
+    public boolean isWritable() {
+      return true;
     }
 
     @Override

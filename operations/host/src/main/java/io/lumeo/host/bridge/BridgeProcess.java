@@ -14,6 +14,7 @@ import java.io.RandomAccessFile;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -30,6 +31,7 @@ public record BridgeProcess(Path directory, ExternalToolRunner tools) implements
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
           "-XX:-UsePerfData",
+          "-XX:+DisplayVMOutputToStderr",
           "-XX:TrimNativeHeapInterval=10000",
           "-Xms4m",
           "-Xmn1m",
@@ -82,8 +84,18 @@ public record BridgeProcess(Path directory, ExternalToolRunner tools) implements
   }
 
   @Override
+  public LocalNbdExport export() throws IOException {
+    return target().read();
+  }
+
+  @Override
+  public boolean isWritable() throws IOException {
+    return Files.getPosixFilePermissions(file()).contains(PosixFilePermission.OWNER_WRITE);
+  }
+
+  @Override
   public void redirect(LocalNbdExport export) throws IOException {
-    if (!target().read().equals(export)) {
+    if (!export().equals(export)) {
       target().write(export);
     }
   }

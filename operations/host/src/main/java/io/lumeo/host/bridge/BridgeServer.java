@@ -21,7 +21,8 @@ import java.nio.file.Path;
 /// thread-safe.
 public final class BridgeServer implements Closeable {
   private static final System.Logger LOG = System.getLogger(BridgeServer.class.getName());
-  private static final String MOUNT_OPTIONS = "fsname=lumeo,nosuid,nodev,default_permissions";
+  private static final String MOUNT_OPTIONS =
+      "fsname=lumeo,nosuid,nodev,default_permissions,max_read=" + FuseDiskMessage.MAX_IO_BYTES;
   private static final int BUFFER_BYTES = FuseDiskMessage.WRITE_DATA + FuseDiskMessage.MAX_IO_BYTES;
 
   /// A smaller write is copied, so that it does not keep a buffer of the largest size.
@@ -36,6 +37,7 @@ public final class BridgeServer implements Closeable {
   private final ReconnectingNbdLink link;
   private final FuseDevice fuse;
   private final boolean canZero;
+  private final boolean isWritable;
   private final MemorySegment reply = new NativeBuffer(FuseDiskMessage.MAX_REPLY_BYTES).segment();
   private NativeBufferPool buffers = newPool();
   private NativeBuffer incoming = buffers.acquire(BUFFER_BYTES);
@@ -48,6 +50,7 @@ public final class BridgeServer implements Closeable {
     this.canZero = canZero;
     var connection = target.connect();
     sizeBytes = connection.sizeBytes();
+    isWritable = (connection.flags() & NbdProtocol.FLAG_READ_ONLY) == 0;
     epoll = Epoll.open();
     link = new ReconnectingNbdLink(target, connection, epoll);
     fuse = FuseDevice.mount(file, MOUNT_OPTIONS);
@@ -131,10 +134,10 @@ public final class BridgeServer implements Closeable {
       case INIT -> fuse.write(request.replyToInit(reply));
       case OPEN -> fuse.write(request.replyToOpen(reply));
       case STATFS -> fuse.write(request.replyToStatfs(reply));
-      case GETATTR -> fuse.write(request.replyWithSize(reply, sizeBytes));
+      case GETATTR -> fuse.write(request.replyWithAttributes(reply, sizeBytes, isWritable));
       case SETATTR -> {
         sizeBytes = request.newSizeBytes().orElse(sizeBytes);
-        fuse.write(request.replyWithSize(reply, sizeBytes));
+        fuse.write(request.replyWithAttributes(reply, sizeBytes, isWritable));
       }
       case RELEASE -> answer(request, 0);
       case FORGET, BATCH_FORGET -> {}

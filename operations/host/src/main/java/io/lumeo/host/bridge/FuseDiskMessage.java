@@ -44,7 +44,8 @@ record FuseDiskMessage(MemorySegment bytes) {
   private static final int PAGE_BYTES = 4096;
   private static final short MAX_IN_FLIGHT = 32;
   private static final int ROOT_INODE = 1;
-  private static final int PRIVATE_FILE_MODE = 0100600;
+  private static final int WRITABLE_FILE_MODE = 0100600;
+  private static final int READ_ONLY_FILE_MODE = 0100400;
 
   /// The attributes change only through the kernel.
   private static final long VALID_SECONDS = Integer.MAX_VALUE;
@@ -112,7 +113,7 @@ record FuseDiskMessage(MemorySegment bytes) {
   }
 
   /// `fuse_attr_out`, for a file of root.
-  MemorySegment replyWithSize(MemorySegment target, long sizeBytes) {
+  MemorySegment replyWithAttributes(MemorySegment target, long sizeBytes, boolean isWritable) {
     var reply = newReply(target, 104);
     bodyOf(reply)
         .putLong(VALID_SECONDS)
@@ -121,7 +122,7 @@ record FuseDiskMessage(MemorySegment bytes) {
         .putLong(sizeBytes)
         .putLong(sizeBytes / BlockDevice.SECTOR_BYTES)
         .put(new byte[3 * (Long.BYTES + Integer.BYTES)]) // the times
-        .putInt(PRIVATE_FILE_MODE)
+        .putInt(isWritable ? WRITABLE_FILE_MODE : READ_ONLY_FILE_MODE)
         .putInt(1); // the links
     return reply;
   }

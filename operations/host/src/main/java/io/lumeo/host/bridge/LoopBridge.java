@@ -20,6 +20,12 @@ public interface LoopBridge {
 
   boolean isRunning() throws IOException;
 
+  /// The export of a bridge that was started.
+  LocalNbdExport export() throws IOException;
+
+  /// Whether the export of a running bridge accepted writes at its start.
+  boolean isWritable() throws IOException;
+
   /// Makes its next connection go to this export.
   void redirect(LocalNbdExport export) throws IOException;
 

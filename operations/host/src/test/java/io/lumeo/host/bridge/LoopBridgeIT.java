@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.ReadOnlyDevice;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.host.kernel.LinuxKernelDevices;
@@ -116,7 +117,8 @@ class LoopBridgeIT {
         """
         cd %s; yes | head -c 1M >expected
         dd if=expected of=%2$s bs=1M conv=fsync
-        for it in expected %2$s; do fallocate -z -o 4608 -l 200K $it; done
+        fallocate -z -o 4608 -l 200K %2$s
+        dd if=/dev/zero of=expected bs=512 seek=9 count=400 conv=notrunc
         dd if=%2$s bs=1M count=1 iflag=direct | cmp expected
         """);
     assertThat(volume.zeroings.get()).isEqualTo(canZero ? 1 : 0);
@@ -134,6 +136,17 @@ class LoopBridgeIT {
   }
 
   @Test
+  void readOnlyExportIsKnownAsSuch() throws IOException {
+    server.close();
+    server =
+        TemporaryNbdServer.start(new ReadOnlyDevice(volume, "v"), directory.resolve("read-only"));
+
+    bridge.start(export("read-only"), true);
+
+    assertThat(bridge.isWritable()).isFalse();
+  }
+
+  @Test
   void failedStartNamesItsCause() {
     var foreign = new LocalNbdExport(directory.resolve("first"), "", "nobody");
 
@@ -143,6 +156,7 @@ class LoopBridgeIT {
 
   private void attach(boolean canZero) throws IOException {
     bridge.start(export("first"), canZero);
+    assertThat(bridge.isWritable()).isTrue();
     device = new LinuxKernelDevices(tools).createLoop(bridge.file(), false, false);
     assertThat(run("losetup --noheadings --output DIO %2$s").strip()).isEqualTo("1");
   }
