@@ -58,6 +58,8 @@ final class ReconnectingNbdLink implements Closeable {
 
   /// Takes the replies.
   interface ReplyHandler {
+    /// Completes a request.
+    ///
     /// @param message the reply's header and data, which may be changed until the call returns
     void complete(Request request, int errno, MemorySegment message) throws IOException;
   }
