@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 
 /// The event loop of a bridge: it turns the kernel's requests for one FUSE file into NBD requests.
 /// It never waits for the server, so `df` and `losetup` get their answers during an outage. Not
@@ -39,9 +41,15 @@ public final class BridgeServer implements Closeable {
   private final boolean canZero;
   private final boolean isWritable;
   private final MemorySegment reply = new NativeBuffer(FuseDiskMessage.MAX_REPLY_BYTES).segment();
+
+  /// The value of [#completedChanges] when each pending flush arrived.
+  private final Map<Long, Long> changesBeforeFlush = new HashMap<>();
+
   private NativeBufferPool buffers = newPool();
   private NativeBuffer incoming = buffers.acquire(BUFFER_BYTES);
   private long sizeBytes;
+  private long completedChanges;
+  private long flushedChanges;
   private boolean hasRequests;
   private boolean hasReplies;
 
@@ -129,7 +137,7 @@ public final class BridgeServer implements Closeable {
     switch (request.opcode()) {
       case READ -> submit(request, NbdCommand.READ, 0, request.ioBytes());
       case WRITE -> submitWrite(request, length);
-      case FSYNC -> link.add(request.unique(), NbdCommand.FLUSH, 0, 0, 0, buffers.acquire(0));
+      case FSYNC -> flush(request);
       case FALLOCATE -> zero(request);
       case INIT -> fuse.write(request.replyToInit(reply));
       case OPEN -> fuse.write(request.replyToOpen(reply));
@@ -160,6 +168,17 @@ public final class BridgeServer implements Closeable {
     link.add(request.unique(), NbdCommand.WRITE, 0, request.offset(), request.ioBytes(), buffer);
   }
 
+  /// Omits a flush that has nothing to cover, so that an unmodified file system can be unmounted
+  /// without its server.
+  private void flush(FuseDiskMessage request) throws IOException {
+    if (flushedChanges == completedChanges) {
+      answer(request, 0);
+    } else {
+      changesBeforeFlush.put(request.unique(), completedChanges);
+      link.add(request.unique(), NbdCommand.FLUSH, 0, 0, 0, buffers.acquire(0));
+    }
+  }
+
   /// A loop device punches a hole both to discard and to zero, so a trim would not be enough.
   private void zero(FuseDiskMessage request) throws IOException {
     int mode = request.fallocateMode() & ~FALLOC_FL_KEEP_SIZE;
@@ -183,6 +202,13 @@ public final class BridgeServer implements Closeable {
   private void complete(ReconnectingNbdLink.Request request, int errno, MemorySegment message)
       throws IOException {
     buffers.release(request.buffer());
+    if (request.command().isMutating()) {
+      completedChanges++;
+    }
+    var covered = changesBeforeFlush.remove(request.cookie());
+    if (covered != null && errno == 0) {
+      flushedChanges = Math.max(flushedChanges, covered);
+    }
     fuse.write(
         errno == 0 && request.command() == NbdCommand.WRITE
             ? FuseDiskMessage.replyToWrite(reply, request.cookie(), request.lengthBytes())

@@ -99,6 +99,16 @@ class LoopBridgeIT {
   }
 
   @Test
+  void onlyAFlushAfterAChangeReachesTheServer() throws IOException {
+    attach(true);
+    run("sync %2$s; echo data | dd of=%2$s conv=fsync; sync %2$s");
+    assertThat(volume.flushes.get()).isEqualTo(1);
+
+    run("fallocate -z -l 4K %2$s; sync %2$s");
+    assertThat(volume.flushes.get()).isEqualTo(2);
+  }
+
+  @Test
   void killFailsTheWaitingIo() throws IOException {
     attach(true);
     server.close();
@@ -178,6 +188,7 @@ class LoopBridgeIT {
   private static final class SlowDevice implements BlockDevice {
     final MemoryDevice memory = new MemoryDevice(SIZE_BYTES);
     final AtomicInteger writes = new AtomicInteger();
+    final AtomicInteger flushes = new AtomicInteger();
     final AtomicInteger zeroings = new AtomicInteger();
     final AtomicInteger mostInFlight = new AtomicInteger();
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -217,7 +228,9 @@ class LoopBridgeIT {
     public void discard(long offset, long lengthBytes) {}
 
     @Override
-    public void flush() {}
+    public void flush() {
+      flushes.incrementAndGet();
+    }
 
     @Override
     public void close() {}
