@@ -227,8 +227,15 @@ public final class FileDevice implements BlockDevice {
   }
 
   /// Asks Btrfs to overwrite this file in place, as `chattr +C` does, so that overwrites need no
-  /// space. Btrfs then keeps no checksums of it. Does nothing unless the file is empty.
+  /// space. Btrfs then keeps no checksums of it. Only an empty file can change that.
+  ///
+  /// An overwrite may still be refused, as after a snapshot. Except on ext4 and XFS,
+  /// [#writeThrough] therefore writes and flushes separately from now on: a single call would not
+  /// tell a refusal, which can be repeated, from a failed flush.
   public void disableCopyOnWrite() {
+    if (regular && !descriptor.isOnExt4OrXfs()) {
+      supportsDsync = false;
+    }
     if (regular && sizeBytes == 0) {
       var _ = descriptor.disableCopyOnWrite(); // other file systems refuse or ignore the flag
     }

@@ -94,6 +94,22 @@ class FileDeviceErrorsTest {
     assertThatThrownBy(device::flush).isInstanceOf(StorageException.Unavailable.class);
   }
 
+  @Test
+  void refusedWriteThroughCanBeRepeatedWhereOverwritesNeedSpace() throws IOException {
+    kernel.overwritesInPlace = false;
+    device.disableCopyOnWrite();
+    kernel.writeAnswer = -Errno.ENOSPC;
+    kernel.writeDurablyAnswer = -Errno.ENOSPC;
+    assertThatThrownBy(() -> device.writeThrough(0, ones(10)))
+        .isInstanceOf(StorageException.OutOfSpace.class);
+
+    kernel.writeAnswer = 1;
+    kernel.writeDurablyAnswer = 1;
+    device.writeThrough(0, ones(10));
+
+    assertThat(BlockDeviceContract.read(device, 0, 10)).containsOnly(1);
+  }
+
   /// Linux reports lost writes once per open file: of two concurrent flushes one fails, and the
   /// other succeeds although its writes are lost too.
   @Test
@@ -252,12 +268,18 @@ class FileDeviceErrorsTest {
     long seekAnswer = 1;
     int lockAnswer = 1;
     long atMostBytes = Long.MAX_VALUE;
+    boolean overwritesInPlace = true;
 
     /// The number of calls to an operation that was already reported as unsupported.
     int calls;
 
     FaultyFileHandle(Path path) throws IOException {
       super(path, LinuxSyscalls.O_RDWR);
+    }
+
+    @Override
+    boolean isOnExt4OrXfs() {
+      return overwritesInPlace;
     }
 
     private MemorySegment cut(MemorySegment segment) {
