@@ -5,6 +5,7 @@ import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.DiskSpaceWaiter.WaitLimit;
 import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// leader therefore waits briefly.
 ///
 /// **Flushes.** A device whose mappings are all durable needs only the data flush. That has its own
-/// lock, so the flush neither commits the mappings of other devices nor waits for their commit.
+/// lock, so the flush neither commits the mappings of other devices nor waits for their commit. If
+/// an earlier data flush has covered its writes, it needs none.
 ///
 /// **Shortages.** A sealed transaction that cannot be written for lack of space or memory is kept,
 /// as if its commit were slow. The next commit writes it again before it seals another.
@@ -100,8 +102,8 @@ final class CommitCoordinator {
   /// Written under [#dataFlushLock].
   private volatile long dataFlushesBegun;
 
-  /// The number of the last data flush that succeeded. Guarded by [#dataFlushLock].
-  private long lastGoodDataFlush;
+  /// The number of the last data flush that succeeded. Written under [#dataFlushLock].
+  private volatile long lastGoodDataFlush;
 
   /// A failed data flush that no commit has handled yet. Guarded by [#dataFlushLock].
   private @Nullable IOException dataFlushFailure;
@@ -138,6 +140,20 @@ final class CommitCoordinator {
   void markDataDirty() {
     if (!dataDirty) {
       dataDirty = true;
+    }
+  }
+
+  /// Records that a device has written data.
+  void markDataDirty(ThinDeviceState device) {
+    markDataDirty();
+    requireNextDataFlush(device);
+  }
+
+  /// Makes the device's next flush cover all data that has been written so far.
+  void requireNextDataFlush(ThinDeviceState device) {
+    long covering = dataFlushesBegun + 1;
+    if (device.coveringDataFlush.get() < covering) {
+      device.coveringDataFlush.accumulateAndGet(covering, Math::max);
     }
   }
 
@@ -223,9 +239,10 @@ final class CommitCoordinator {
     }
   }
 
-  /// Makes all earlier data changes durable, and the metadata changes before `logPosition`.
-  void flush(long logPosition) throws IOException {
-    if (pool.log.isCommitted(Math.max(logPosition, poolChangePosition)) && tryFlushData()) {
+  /// Makes all earlier changes of a device durable.
+  void flush(ThinDeviceState device) throws IOException {
+    if (pool.log.isCommitted(Math.max(device.logPosition, poolChangePosition))
+        && (lastGoodDataFlush >= device.coveringDataFlush.get() || tryFlushData())) {
       pool.requireCommitted();
       return;
     }

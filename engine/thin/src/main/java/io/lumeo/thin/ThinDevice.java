@@ -173,7 +173,7 @@ public final class ThinDevice implements BlockDevice {
   public void surviveRestarts() {
     survivesRestarts = true;
     if (!readOnly) {
-      pool.markDataDirty(); // its next flush must cover what it wrote through a killed process
+      pool.markDataDirty(state); // its next flush must cover its writes through a killed process
     }
   }
 
@@ -590,7 +590,7 @@ public final class ThinDevice implements BlockDevice {
       boolean mapped = false;
       try {
         if (filler.fill(reservation.dataBlock())) {
-          pool.markDataDirty();
+          pool.markDataDirty(state);
           mapped = pool.unshare(virtualBlock, reservation, BlockMapping.dataBlock(mapping));
           return mapped;
         }
@@ -649,7 +649,7 @@ public final class ThinDevice implements BlockDevice {
       } else if (!verified.repairs().rewrite(grid.dataOffset(mapping, offset), good)) {
         return false;
       }
-      pool.markDataDirty();
+      pool.markDataDirty(state);
     }
     flush();
     return true;

@@ -5,6 +5,7 @@ import io.lumeo.block.aio.IoQueue;
 import io.lumeo.thin.blocks.BlockGeometry;
 import io.lumeo.thin.blocks.MappedRun;
 import io.lumeo.thin.checksum.VerifiedDisk;
+import io.lumeo.thin.disk.ConcurrentIo;
 import io.lumeo.thin.disk.ReadaheadTracker;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.ThinDeviceState;
@@ -14,14 +15,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The read path of a [ThinDevice]. Adjacent data blocks are read with one request, and the others
-/// are prefetched first, so that the disk works on all of them at once. Thread-safe.
+/// The read path of a [ThinDevice]. Adjacent data blocks are read with one request, and the disk
+/// works on all requests at once: they are prefetched, or run on threads if they bypass the page
+/// cache. Thread-safe.
 final class ThinDeviceReader {
   /// The kernel may split a longer read into requests that it issues one after another.
   private static final long SINGLE_REQUEST_BYTES = 128 << 10;
 
   /// Several reads of this length keep a disk busy without readahead.
   private static final long BULK_BYTES = 256 << 10;
+
+  /// One read of this length keeps a disk busy. Backups, copies and exports send such reads.
+  private static final long LONG_BYTES = 2 << 20;
+
+  /// The threads of one long read.
+  private static final int CONCURRENT_BATCHES = 4;
 
   /// After so many bulk reads without another request in flight, the client sends one at a time.
   private static final int LONE_READS = 4;
@@ -46,11 +54,26 @@ final class ThinDeviceReader {
 
   /// @param cached false to read the medium itself
   void read(long offset, MemorySegment target, boolean cached) throws IOException {
+    boolean isLong =
+        target.byteSize() >= LONG_BYTES
+            && data.hasBlockingWrites()
+            && ConcurrentIo.canShare(target);
+    boolean usesCache =
+        cached
+            && !(isLong
+                && !isSharedWithClones(
+                    device.requireMetadata().lookup(state, grid.block(offset)), true));
+    var batches = new ArrayList<ConcurrentIo.Transfer>(1);
     long done = 0;
     do {
-      long length = grid.lengthOfFirstBatch(offset + done, target.byteSize() - done);
-      readBatch(offset + done, target.asSlice(done, length), cached);
-      done += length;
+      long start = offset + done;
+      var part = target.asSlice(done, grid.lengthOfFirstBatch(start, target.byteSize() - done));
+      batches.add(() -> readBatch(start, part, usesCache));
+      done += part.byteSize();
+      if (!isLong || batches.size() == CONCURRENT_BATCHES || done == target.byteSize()) {
+        ConcurrentIo.runAll(batches, pool.executor());
+        batches.clear();
+      }
     } while (done < target.byteSize());
   }
 
@@ -69,11 +92,7 @@ final class ThinDeviceReader {
           prefetch(runs, offset, target.byteSize());
         }
       }
-      for (var run : runs) {
-        if (!run.isHole()) {
-          readRun(run, run.partOf(target, offset), cached);
-        }
-      }
+      readMapped(runs, offset, target, cached);
     }
     for (var run : runs) {
       if (run.isHole()) {
@@ -139,6 +158,23 @@ final class ThinDeviceReader {
     }
   }
 
+  private void readMapped(List<MappedRun> runs, long offset, MemorySegment target, boolean cached)
+      throws IOException {
+    var reads = new ArrayList<ConcurrentIo.Transfer>(runs.size());
+    for (var run : runs) {
+      if (!run.isHole()) {
+        reads.add(() -> readRun(run, run.partOf(target, offset), cached));
+      }
+    }
+    if (!cached && data.hasBlockingWrites() && ConcurrentIo.canShare(target)) {
+      ConcurrentIo.runAll(reads, pool.executor());
+    } else {
+      for (var read : reads) {
+        read.run();
+      }
+    }
+  }
+
   private void readRun(MappedRun run, MemorySegment target, boolean cached) throws IOException {
     var disk =
         run.isStale() && data instanceof VerifiedDisk verified ? verified.unverified() : data;
@@ -163,13 +199,11 @@ final class ThinDeviceReader {
   ///
   /// @param mapping of its first block
   boolean usesCache(long offset, long lengthBytes, long mapping) {
-    boolean isInherited =
-        mapping != BlockMapping.HOLE && BlockMapping.time(mapping) < state.creationTime;
     boolean isBulk = lengthBytes >= BULK_BYTES;
-    if (isInherited && !(isBulk && device.isSnapshot)) {
+    if (isSharedWithClones(mapping, isBulk)) {
       return true;
     }
-    if (isBulk && !isSerial()) {
+    if (lengthBytes >= LONG_BYTES || (isBulk && !isSerial())) {
       return false;
     }
     if (readahead.isInStream(offset)) {
@@ -177,6 +211,13 @@ final class ThinDeviceReader {
     }
     var _ = readahead.onRead(offset, lengthBytes); // it may begin a stream
     return false;
+  }
+
+  /// A snapshot inherits all its blocks, but its bulk reads are those of a job.
+  private boolean isSharedWithClones(long mapping, boolean isBulk) {
+    return mapping != BlockMapping.HOLE
+        && BlockMapping.time(mapping) < state.creationTime
+        && !(isBulk && device.isSnapshot);
   }
 
   private boolean isSerial() {

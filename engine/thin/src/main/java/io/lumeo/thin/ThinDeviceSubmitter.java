@@ -172,7 +172,7 @@ final class ThinDeviceSubmitter {
 
     private void complete(IoCompletion parts, IoResult result) {
       if (direction == Direction.WRITE) {
-        pool.markDataDirty(); // even after a failure: a snapshot may capture what was written
+        pool.markDataDirty(state); // even after a failure: a snapshot may capture what was written
       }
       parts.complete(result);
     }

@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 /// Adjacent data blocks are written with one request, and the others concurrently. While it waits
 /// for space or reads an external origin, a write holds no permit, no stripe and no block.
 final class ThinDeviceWrite {
-  /// Stands for all other threads, which cannot read a confined segment. Never started.
-  private static final Thread OTHER_THREAD = Thread.ofPlatform().unstarted(() -> {});
-
   private final ThinPool pool;
   private final ThinDeviceState state;
   private final ThinDevice device;
@@ -276,7 +273,7 @@ final class ThinDeviceWrite {
     try {
       var transfers = plan(pieces);
       permit.beginTransfer();
-      if (transfers.size() > 1 && data.hasBlockingWrites() && source.isAccessibleBy(OTHER_THREAD)) {
+      if (data.hasBlockingWrites() && ConcurrentIo.canShare(source)) {
         ConcurrentIo.runAll(transfers, pool.executor());
       } else {
         for (var transfer : transfers) {
@@ -299,7 +296,7 @@ final class ThinDeviceWrite {
       }
       throw e;
     } finally {
-      pool.markDataDirty(); // even after a failure: a snapshot may capture what was written
+      pool.markDataDirty(state); // even after a failure: a snapshot may capture what was written
     }
   }
 

@@ -150,8 +150,8 @@ public final class ThinPool implements Closeable {
   }
 
   /// Records that the data device needs a flush.
-  void markDataDirty() {
-    commits.markDataDirty();
+  void markDataDirty(ThinDeviceState device) {
+    commits.markDataDirty(device);
   }
 
   /// Reports that I/O to a mapped block may have failed.
@@ -236,7 +236,7 @@ public final class ThinPool implements Closeable {
     if (scheduler != null) {
       scheduler.recordActivity(device.id);
     }
-    commits.flush(device.logPosition);
+    commits.flush(device);
   }
 
   /// Maps a hole to the reserved block, whose content has been written. Returns false, with no
@@ -583,6 +583,7 @@ public final class ThinPool implements Closeable {
         device.externalOrigin = externalOrigin;
         device.quotaBlocks = Long.MAX_VALUE;
         device.logPosition = state.log.position();
+        commits.requireNextDataFlush(device);
       }
       return new ThinDevice(this, device, window, readOnly);
     } catch (IOException | RuntimeException | Error e) {

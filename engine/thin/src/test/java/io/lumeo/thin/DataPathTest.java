@@ -208,6 +208,33 @@ class DataPathTest {
   }
 
   @Test
+  void aLongReadBypassesThePageCacheWithAllItsRequestsInFlight() throws IOException {
+    try (var pool = open(PoolClock.system())) {
+      var device = fragmented(pool);
+      device.write(MIB, bytes(1, MIB));
+      disk.together = new CountDownLatch(17);
+
+      assertHolds(device, 0, 2 * MIB, 1);
+
+      assertThat(disk.together.getCount()).isZero();
+      assertThat(disk.prefetchedAtFirstRead).as("no cached read").isEqualTo(-1);
+      assertThat(disk.prefetched.isEmpty()).isTrue();
+    }
+  }
+
+  @Test
+  void aLongReadOfInheritedBlocksStaysCachedForOtherClones() throws IOException {
+    try (var pool = open(clock)) {
+      create(pool, 0).write(0, bytes(1, 2 * MIB));
+      pool.createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
+
+      assertHolds(pool.openDevice(new ThinDeviceId(1), 2 * MIB, false, null), 0, 2 * MIB, 1);
+
+      assertThat(disk.prefetchedAtFirstRead).isPositive();
+    }
+  }
+
+  @Test
   void onlySequentialReadsOfAnUncontendedDiskReadAhead() throws IOException {
     try (var pool = open(clock)) {
       var device = create(pool, 0);
@@ -349,7 +376,7 @@ class DataPathTest {
     private int prefetchedAtFirstRead = -1;
     private long freeBytes = Long.MAX_VALUE;
 
-    /// Each write waits until this many have begun.
+    /// Each write and uncached read waits until this many have begun.
     private volatile CountDownLatch together = new CountDownLatch(0);
 
     @Override
@@ -381,13 +408,23 @@ class DataPathTest {
     }
 
     @Override
-    public void write(long offset, MemorySegment source) throws IOException {
+    public void readUncached(long offset, MemorySegment target) throws IOException {
+      awaitOthers();
+      content.read(offset, target);
+    }
+
+    private void awaitOthers() {
       together.countDown();
       try {
         assertThat(together.await(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS)).isTrue();
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }
+    }
+
+    @Override
+    public void write(long offset, MemorySegment source) throws IOException {
+      awaitOthers();
       content.write(offset, source);
       if (source.byteSize() >= BLOCK) {
         setAllocated(offset, source.byteSize(), true);

@@ -218,7 +218,7 @@ class PoolCommitTest {
               } finally {
                 answered.countDown();
               }
-              scenario.pool().markDataDirty();
+              device.write(0, bytes(3, 512));
               device.flush();
             }));
         awaitBlocked(writers.getLast());
@@ -444,6 +444,33 @@ class PoolCommitTest {
       assertThat(data.operations(Operation.FLUSH)).isEqualTo(1);
       assertThat(metadata.operations(Operation.WRITE)).isZero();
       assertThat(metadata.operations(Operation.FLUSH)).isZero();
+    }
+  }
+
+  @Test
+  void aFlushDoesNotSyncForTheWritesOfANeighbor() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
+      var device = scenario.create(0, 8);
+      var neighbor = scenario.create(1, 8);
+      device.write(0, bytes(1, BLOCK));
+      neighbor.write(0, bytes(1, BLOCK));
+      device.flush();
+      var data = new DiskIoCounter();
+      scenario.data.inject(data);
+
+      neighbor.write(0, bytes(2, BLOCK));
+      device.flush();
+      assertThat(data.operations(Operation.FLUSH)).isZero();
+
+      device.write(0, bytes(3, BLOCK));
+      neighbor.flush();
+      neighbor.write(0, bytes(4, BLOCK));
+      device.flush();
+      assertThat(data.operations(Operation.FLUSH)).as("the neighbor's covered it").isEqualTo(1);
+
+      neighbor.close();
+      scenario.device(1, 8).flush();
+      assertThat(scenario.data.unflushedCount()).as("written by an earlier handle").isZero();
     }
   }
 

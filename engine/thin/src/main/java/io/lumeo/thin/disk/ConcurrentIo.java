@@ -1,6 +1,7 @@
 package io.lumeo.thin.disk;
 
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -9,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs the blocking transfers of one request side by side.
 public final class ConcurrentIo {
+  /// Stands for all other threads, which cannot use a confined segment. Never started.
+  private static final Thread OTHER_THREAD = Thread.ofPlatform().unstarted(() -> {});
+
   /// One transfer.
   @FunctionalInterface
   public interface Transfer {
@@ -18,12 +22,23 @@ public final class ConcurrentIo {
 
   private ConcurrentIo() {}
 
+  /// Returns whether transfers on other threads may use a buffer.
+  public static boolean canShare(MemorySegment buffer) {
+    return buffer.isAccessibleBy(OTHER_THREAD);
+  }
+
   /// Runs the first transfer on the calling thread, and the others on `executor` as far as it has
   /// threads. Returns or throws only when all have ended, so that none outlives its buffer or
   /// locks.
   ///
   /// @throws IOException the failure of the first transfer that failed
   public static void runAll(List<Transfer> transfers, Executor executor) throws IOException {
+    if (transfers.size() <= 1) {
+      for (var only : transfers) {
+        only.run();
+      }
+      return;
+    }
     var tasks = transfers.stream().map(Task::new).toArray(Task[]::new);
     for (int i = tasks.length - 1; i > 0; i--) {
       try {

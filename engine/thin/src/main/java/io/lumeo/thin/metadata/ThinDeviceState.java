@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.thin.ThinDevice.PendingShrink;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceId;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,9 @@ public final class ThinDeviceState {
 
   /// The position in the pool's mapping log after the last change of its mappings.
   public volatile long logPosition;
+
+  /// The number of the first flush of the pool's data that covers all its completed writes.
+  public final AtomicLong coveringDataFlush = new AtomicLong();
 
   /// Set when an aborted transaction has undone changes of its mappings.
   public volatile boolean isReverted;
