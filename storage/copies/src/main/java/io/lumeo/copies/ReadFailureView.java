@@ -51,6 +51,11 @@ final class ReadFailureView extends ForwardingStorageSystem {
       }
 
       @Override
+      public boolean allowsConcurrentReads() {
+        return channel.allowsConcurrentReads();
+      }
+
+      @Override
       public void close() throws StorageException {
         channel.close();
       }

@@ -16,6 +16,8 @@ import java.util.List;
 /// @param system the target system
 /// @param pool the pool's state when the copy was planned
 public record TargetSpaceChecker(StorageSystem system, Pool pool) {
+  private static final long MIN_STEP_BYTES = 16 << 20;
+  private static final long MAX_STEP_BYTES = 256 << 20;
 
   /// Checks the extents against the free space at planning time. Those figures may be seconds old,
   /// so a shortage is confirmed with a fresh inventory.
@@ -32,6 +34,19 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   /// @throws OutOfSpace if they do not fit
   public void checkNow(List<VolumeRange> extents) throws StorageException {
     check(extents, currentPool().dataCapacity());
+  }
+
+  /// Checks the first step of a stream whose data may lie anywhere in `rest`, and returns the bytes
+  /// that may be written before the next check. Steps get shorter as the pool fills.
+  ///
+  /// @throws OutOfSpace if the shortest step does not fit
+  public long checkStep(VolumeRange rest) throws StorageException {
+    var data = currentPool().dataCapacity();
+    long stepBytes =
+        Math.min(
+            rest.lengthBytes(), Math.clamp(data.freeBytes() / 16, MIN_STEP_BYTES, MAX_STEP_BYTES));
+    check(List.of(new VolumeRange(rest.offset(), stepBytes)), data);
+    return stepBytes;
   }
 
   /// Deletes an incomplete copy after a failure, unless it is worth resuming and leaves the pool's

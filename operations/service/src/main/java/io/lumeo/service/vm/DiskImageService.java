@@ -49,9 +49,6 @@ import org.jspecify.annotations.Nullable;
 /// snapshot copy does. So it works with every system that has thin snapshots, served or not.
 public record DiskImageService(LocalServiceContext context) {
 
-  /// An import checks the pool's free space once for this much data.
-  private static final long SPACE_CHECK_BYTES = 16 << 20;
-
   /// The result of an export.
   ///
   /// @param dataBytes the part of the disk that is not holes
@@ -246,8 +243,9 @@ public record DiskImageService(LocalServiceContext context) {
             report(progress, "import", range, image.sizeBytes());
             long needed = VolumeRange.coveredBytes(List.of(range), target.pool().unitBytes());
             if (checkedBytes[0] < needed) {
-              checkedBytes[0] = Math.min(SPACE_CHECK_BYTES, image.sizeBytes() - range.offset());
-              space.checkNow(List.of(new VolumeRange(range.offset(), checkedBytes[0])));
+              checkedBytes[0] =
+                  space.checkStep(
+                      new VolumeRange(range.offset(), image.sizeBytes() - range.offset()));
             }
             checkedBytes[0] -= needed;
           };

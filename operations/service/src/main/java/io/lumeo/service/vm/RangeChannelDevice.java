@@ -9,8 +9,6 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -65,10 +63,7 @@ public final class RangeChannelDevice implements BlockDevice {
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    transfer(
-        offset,
-        source,
-        (at, piece) -> channel.write(at, ByteBuffer.wrap(piece.toArray(ValueLayout.JAVA_BYTE))));
+    transfer(offset, source, (at, piece) -> channel.write(at, piece.asByteBuffer()));
   }
 
   @Override

@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 
-/// Ranges of a volume that is open as a [BlockDevice]. Checksums are computed in this process. Not
-/// thread-safe.
+/// Ranges of a volume that is open as a [BlockDevice]. Checksums are computed in this process. Only
+/// reads are thread-safe.
 public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
 
   private final String volume;
@@ -61,6 +61,11 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
         lengthBytes,
         (offset, done, length) -> device.read(offset, segment.asSlice(done, length)));
     return bytes;
+  }
+
+  @Override
+  public boolean allowsConcurrentReads() {
+    return true;
   }
 
   @Override

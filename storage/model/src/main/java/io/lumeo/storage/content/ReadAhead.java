@@ -47,8 +47,9 @@ public final class ReadAhead<T, E extends Exception> implements AutoCloseable {
     }
   }
 
-  /// Starts to read all of a channel, one buffer of [VolumeRangeChannel#MAX_IO_BYTES] ahead of the
-  /// caller. The caller must not use the channel until it has closed the result.
+  /// Starts to read all of a channel, in buffers of [VolumeRangeChannel#MAX_IO_BYTES]. If it can, a
+  /// second read keeps the disk busy while the first is delivered. The caller must not use the
+  /// channel until it has closed the result.
   public static ReadAhead<ByteBuffer, StorageException> of(VolumeRangeChannel channel) {
     var whole =
         channel.sizeBytes() == 0
@@ -56,7 +57,7 @@ public final class ReadAhead<T, E extends Exception> implements AutoCloseable {
             : List.of(new VolumeRange(0, channel.sizeBytes()));
     return new ReadAhead<>(
         DataChecksums.units(whole, VolumeRangeChannel.MAX_IO_BYTES),
-        1,
+        channel.allowsConcurrentReads() ? 2 : 1,
         range -> {
           JobMemory.require(range.lengthBytes(), "the read buffer of this job");
           return channel.read(range.offset(), (int) range.lengthBytes());

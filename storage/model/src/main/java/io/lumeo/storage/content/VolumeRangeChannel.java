@@ -18,6 +18,11 @@ public interface VolumeRangeChannel extends AutoCloseable {
   /// @param lengthBytes at most [#MAX_IO_BYTES], and not beyond the end
   ByteBuffer read(long position, int lengthBytes) throws StorageException;
 
+  /// Whether several threads may [#read] at once.
+  default boolean allowsConcurrentReads() {
+    return false;
+  }
+
   /// Writes data, which is durable once [#digest] or [#close] has returned.
   ///
   /// @param position the offset in the concatenated ranges

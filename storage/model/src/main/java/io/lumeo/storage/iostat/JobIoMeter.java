@@ -142,6 +142,11 @@ public final class JobIoMeter implements AutoCloseable {
     }
 
     @Override
+    public boolean allowsConcurrentReads() {
+      return channel.allowsConcurrentReads();
+    }
+
+    @Override
     public void close() throws StorageException {
       channel.close();
     }

@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException.Cancelled;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.Semaphore;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -61,6 +64,37 @@ class ReadAheadTest {
     }
 
     assertThat(started.availablePermits()).isZero();
+  }
+
+  @Test
+  @Timeout(60)
+  void twoReadsAreInFlightIfTheChannelAllowsThat() throws Exception {
+    var bothHaveBegun = new Phaser(2);
+    var channel =
+        new ForwardingRangeChannel(2L * VolumeRangeChannel.MAX_IO_BYTES) {
+          @Override
+          public boolean allowsConcurrentReads() {
+            return true;
+          }
+
+          @Override
+          public ByteBuffer read(long position, int lengthBytes) {
+            bothHaveBegun.arriveAndAwaitAdvance();
+            return ByteBuffer.allocate(Long.BYTES).putLong(0, position);
+          }
+
+          @Override
+          protected <T> T forward(ChannelCall<T> call) {
+            throw new AssertionError("only reads are expected");
+          }
+
+          @Override
+          public void close() {}
+        };
+    try (var buffers = ReadAhead.of(channel)) {
+      assertThat(buffers.next().getLong()).isZero();
+      assertThat(buffers.next().getLong()).isEqualTo(VolumeRangeChannel.MAX_IO_BYTES);
+    }
   }
 
   @Test
