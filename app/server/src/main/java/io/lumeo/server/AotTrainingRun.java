@@ -7,9 +7,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
-/// The training run for the AOT cache of servers: a pool server and a cluster in this process,
-/// under common commands. `bin/lumeo` runs it once per build with `-XX:AOTCacheOutput`.
+/// The training run for the AOT cache of servers and transfers: a pool server and a cluster in this
+/// process, under common commands. `bin/lumeo` runs it once per build with `-XX:AOTCacheOutput`.
 final class AotTrainingRun {
   private AotTrainingRun() {}
 
@@ -41,18 +42,25 @@ final class AotTrainingRun {
       // Agents and plug-ins are clients too.
       CommandTrainingRun.runCommands(pool, "training");
       CommandTrainingRun.runCommands(cluster, "training");
-      var repository = pool.resolveSibling("repository").toString();
-      for (int i = 0; i < 2; i++) {
-        CommandTrainingRun.run(
-            StopSignal.NEVER,
-            "backup",
-            "create",
-            "training",
-            repository,
-            "--password-command=echo training",
-            "--dir=" + pool);
-      }
+      runTransfers();
       runClient();
+    }
+
+    private void runTransfers() {
+      var repository = pool.resolveSibling("repository").toString();
+      var password = "--password-command=echo training";
+      for (int i = 0; i < 2; i++) {
+        run("backup", "create", "training", repository, password);
+      }
+      var restored = pool.resolveSibling("restored").toString();
+      run("backup", "restore", repository, "training@latest", restored, password);
+      run("snapshot", "copy", "training", pool.resolveSibling("copy").toString());
+    }
+
+    private void run(String... arguments) {
+      CommandTrainingRun.run(
+          StopSignal.NEVER,
+          Stream.concat(Stream.of(arguments), Stream.of("--dir=" + pool)).toArray(String[]::new));
     }
 
     private void runClient() {

@@ -18,6 +18,11 @@ final class PoolRangeChannel extends ForwardingRangeChannel {
   }
 
   @Override
+  public boolean allowsConcurrentReads() {
+    return channel.allowsConcurrentReads();
+  }
+
+  @Override
   public void close() throws StorageException {
     try (pool) {
       pool.change(_ -> {

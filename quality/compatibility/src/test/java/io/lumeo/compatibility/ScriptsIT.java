@@ -136,7 +136,9 @@ class ScriptsIT {
     "cluster gateway, gateway",
     "client mount, gateway",
     "pool up, command",
-    "snapshot copy, command"
+    "snapshot list, command",
+    "snapshot copy, transfer",
+    "backup restore, transfer"
   })
   void eachRoleHasAnOptionsFileAndNoneIsRestrictedToC1(String command, String role)
       throws IOException {
@@ -150,7 +152,9 @@ class ScriptsIT {
       assertThat(RepositoryPaths.path(Path.of("app/server/src/main/lumeo", file)))
           .content()
           .doesNotContainPattern(
-              file.contains("command") ? "TieredStopAtLevel" : "XX:Tier|AOTReplayTraining");
+              file.matches(".*(command|transfer).*")
+                  ? "TieredStopAtLevel"
+                  : "XX:Tier|AOTReplayTraining");
     }
   }
 
