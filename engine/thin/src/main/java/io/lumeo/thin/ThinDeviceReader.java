@@ -28,7 +28,7 @@ final class ThinDeviceReader {
   /// One read of this length keeps a disk busy. Backups, copies and exports send such reads.
   private static final long LONG_BYTES = 2 << 20;
 
-  /// The threads of one long read.
+  /// The part of a long read that is in flight at once.
   private static final int CONCURRENT_BATCHES = 4;
 
   /// After so many bulk reads without another request in flight, the client sends one at a time.

@@ -67,6 +67,7 @@ public final class IoLoop implements IoQueue {
   private final Set<Registration> sleeping = new HashSet<>();
   private @Nullable Registration lastServed;
   private long taskCount;
+  private boolean isReapDue;
 
   /// Used only by [#handOffIfBlocked].
   private long lastSeenRunning;
@@ -170,7 +171,7 @@ public final class IoLoop implements IoQueue {
           return;
         }
       } catch (RuntimeException | Error e) {
-        LOG.log(Level.ERROR, "an event loop has failed, and continues", e);
+        report(e);
       }
     }
     hasEnded = true;
@@ -183,7 +184,11 @@ public final class IoLoop implements IoQueue {
     poller.await(timeoutMillis());
     if (epoll.wasSignaled()) {
       isSignaled.set(false);
+      isReapDue = true;
+    }
+    if (isReapDue) {
       kernel.reap();
+      isReapDue = false; // the kernel does not signal again if that has failed
     }
     for (long start = System.nanoTime(); !tasks.isEmpty(); ) {
       if (!runTask(tasks.remove())) {
@@ -220,7 +225,7 @@ public final class IoLoop implements IoQueue {
   /// Must not throw: only the thread that has the loop may go on with it.
   private static void report(Throwable failure) {
     try {
-      LOG.log(Level.ERROR, "a task of an event loop has failed", failure);
+      LOG.log(Level.ERROR, "an event loop or its task has failed; the loop continues", failure);
     } catch (OutOfMemoryError _) {
       // There is no memory to say so.
     }
@@ -249,7 +254,7 @@ public final class IoLoop implements IoQueue {
   }
 
   private int timeoutMillis() {
-    if (!tasks.isEmpty() || !woken.isEmpty() || kernel.hasBatch()) {
+    if (!tasks.isEmpty() || !woken.isEmpty() || kernel.hasBatch() || isReapDue) {
       return 0;
     }
     if (sleeping.isEmpty()) {

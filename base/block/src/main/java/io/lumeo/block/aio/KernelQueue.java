@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The disk requests of one [IoLoop], which it passes to the kernel in batches. Thread-safe, but
 /// only one thread at a time may [#reap].
+///
+/// A request holds its caller's locks, so none may get lost. A call that fails for lack of memory
+/// leaves its requests to the next one.
 final class KernelQueue {
   static final int SLOTS = 512;
 
@@ -37,6 +40,7 @@ final class KernelQueue {
   /// @param pages kept reachable while the kernel uses them
   private record Request(MemorySegment pages, LongConsumer done) {}
 
+  /// @param completions must only queue its tasks
   KernelQueue(int eventDescriptor, Executor completions) {
     this.eventDescriptor = eventDescriptor;
     this.completions = completions;
@@ -89,7 +93,26 @@ final class KernelQueue {
       slots = Arrays.copyOf(batch, batchSize);
       batchSize = 0;
     }
-    Objects.requireNonNull(kernel).submit(slots, this::complete);
+    int done = 0;
+    try {
+      while (done < slots.length) {
+        int result = Objects.requireNonNull(kernel).submit(slots, done);
+        if (result < 0) {
+          complete(slots[done], result);
+        }
+        done += Math.max(1, result);
+      }
+    } finally {
+      if (done < slots.length) {
+        returnToBatch(slots, done);
+      }
+    }
+  }
+
+  private synchronized void returnToBatch(int[] slots, int first) {
+    int size = batchSize;
+    System.arraycopy(slots, first, batch, size, slots.length - first);
+    batchSize = size + slots.length - first;
   }
 
   /// Passes the completed requests on, without waiting.
@@ -120,13 +143,10 @@ final class KernelQueue {
     return kernel;
   }
 
-  private void complete(int slot, long result) {
-    Request request;
-    synchronized (this) {
-      request = Objects.requireNonNull(requests[slot]);
-      requests[slot] = null;
-      freeSlots[freeCount++] = slot;
-    }
+  private synchronized void complete(int slot, long result) {
+    var request = Objects.requireNonNull(requests[slot]);
     completions.execute(() -> request.done().accept(result));
+    requests[slot] = null;
+    freeSlots[freeCount++] = slot;
   }
 }

@@ -75,6 +75,10 @@ public final class LinuxAio {
   private final MemorySegment requests;
   private final MemorySegment events;
 
+  // Used only by the thread that reaps.
+  private int fetchedEvents;
+  private int visitedEvents;
+
   /// Receives completed requests.
   @FunctionalInterface
   public interface CompletionVisitor {
@@ -117,28 +121,27 @@ public final class LinuxAio {
     requests.set(JAVA_INT, at + EVENT_DESCRIPTOR, eventDescriptor);
   }
 
-  /// Starts the requests of prepared slots. It blocks while the file system does.
+  /// Starts the requests of prepared slots, from the index `first` on. It blocks while the file
+  /// system does. If it throws, none has started.
   ///
-  /// @param refused receives those that the kernel does not take
-  public void submit(int[] prepared, CompletionVisitor refused) {
+  /// @return how many the kernel has taken, or the negated error with which it refuses the first
+  public int submit(int[] prepared, int first) {
     try (var arena = Arena.ofConfined()) {
-      var pointers = arena.allocate(JAVA_LONG, prepared.length);
-      for (int i = 0; i < prepared.length; i++) {
-        pointers.setAtIndex(JAVA_LONG, i, requests.address() + prepared[i] * IOCB.byteSize());
+      int count = prepared.length - first;
+      var pointers = arena.allocate(JAVA_LONG, count);
+      for (int i = 0; i < count; i++) {
+        pointers.setAtIndex(
+            JAVA_LONG, i, requests.address() + prepared[first + i] * IOCB.byteSize());
       }
-      for (int done = 0; done < prepared.length; ) {
-        long first = pointers.address() + done * JAVA_LONG.byteSize();
-        int count = call(IO_SUBMIT, context, prepared.length - done, first, 0);
-        if (count <= 0) {
-          refused.completed(prepared[done], count == 0 ? -Errno.EAGAIN : count);
-        }
-        done += Math.max(1, count);
-      }
+      int taken = call(IO_SUBMIT, context, count, pointers.address(), 0);
+      return taken == 0 ? -Errno.EAGAIN : taken;
     }
   }
 
-  /// Visits the requests that have completed, without waiting. One thread at a time may call it.
+  /// Visits the requests that have completed, without waiting. If the visitor throws, the next call
+  /// begins with that request. One thread at a time may call it.
   public void reap(CompletionVisitor visitor) {
+    visitFetched(visitor);
     int count;
     do {
       count = call(IO_GETEVENTS, context, 0, slots, events.address());
@@ -146,7 +149,14 @@ public final class LinuxAio {
     if (count < 0) {
       throw new IllegalStateException("io_getevents failed: " + Errno.describe(-count));
     }
-    for (long at = 0; at < count * EVENT.byteSize(); at += EVENT.byteSize()) {
+    fetchedEvents = count;
+    visitedEvents = 0;
+    visitFetched(visitor);
+  }
+
+  private void visitFetched(CompletionVisitor visitor) {
+    for (; visitedEvents < fetchedEvents; visitedEvents++) {
+      long at = visitedEvents * EVENT.byteSize();
       visitor.completed(
           (int) events.get(JAVA_LONG, at + EVENT_DATA), events.get(JAVA_LONG, at + EVENT_RESULT));
     }

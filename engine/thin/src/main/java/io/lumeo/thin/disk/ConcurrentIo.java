@@ -6,12 +6,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the blocking transfers of one request side by side.
 public final class ConcurrentIo {
   /// Stands for all other threads, which cannot use a confined segment. Never started.
   private static final Thread OTHER_THREAD = Thread.ofPlatform().unstarted(() -> {});
+
+  /// The threads that all requests of this process may borrow.
+  static final int MAX_THREADS = 128;
+
+  private static final Semaphore THREADS = new Semaphore(MAX_THREADS);
 
   /// One transfer.
   @FunctionalInterface
@@ -41,9 +47,7 @@ public final class ConcurrentIo {
     }
     var tasks = transfers.stream().map(Task::new).toArray(Task[]::new);
     for (int i = tasks.length - 1; i > 0; i--) {
-      try {
-        executor.execute(tasks[i]);
-      } catch (OutOfMemoryError | RejectedExecutionException _) {
+      if (!tryStart(tasks[i], executor)) {
         tasks[i].run();
       }
     }
@@ -53,6 +57,25 @@ public final class ConcurrentIo {
     }
     for (var task : tasks) {
       task.rethrow();
+    }
+  }
+
+  private static boolean tryStart(Task task, Executor executor) {
+    if (!THREADS.tryAcquire()) {
+      return false;
+    }
+    try {
+      executor.execute(() -> {
+        try {
+          task.run();
+        } finally {
+          THREADS.release();
+        }
+      });
+      return true;
+    } catch (OutOfMemoryError | RejectedExecutionException _) {
+      THREADS.release();
+      return false;
     }
   }
 

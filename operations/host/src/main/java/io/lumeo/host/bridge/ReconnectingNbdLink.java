@@ -20,9 +20,9 @@ import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ final class ReconnectingNbdLink implements Closeable {
   private final BridgeTarget target;
   private final Epoll epoll;
   private final Map<Long, Request> pending = new LinkedHashMap<>();
-  private final Queue<ByteBuffer> unsent = new ArrayDeque<>();
+  private final Deque<ByteBuffer> unsent = new ArrayDeque<>();
   private final NativeBuffer replies =
       new NativeBuffer(NbdSimpleReplyLayout.BYTES + FuseDiskMessage.MAX_IO_BYTES);
   private final AtomicReference<@Nullable NegotiatedSocket> offered = new AtomicReference<>();
@@ -160,12 +160,24 @@ final class ReconnectingNbdLink implements Closeable {
         break;
       }
       pending.remove(request.cookie());
+      if (error != 0) {
+        copyPartlySent();
+      }
       handler.complete(request, errnoOf(error), bytes.asSlice(at, length));
       at += length;
     }
     receivedBytes -= at;
     if (at > 0) {
       MemorySegment.copy(bytes, at, bytes, 0, receivedBytes);
+    }
+  }
+
+  /// A server may refuse a write before it has all the data. It still expects the rest, which must
+  /// outlast the request's buffer.
+  private void copyPartlySent() {
+    var rest = unsent.pollFirst();
+    if (rest != null) {
+      unsent.addFirst(ByteBuffer.allocate(rest.remaining()).put(rest).flip());
     }
   }
 
@@ -211,7 +223,7 @@ final class ReconnectingNbdLink implements Closeable {
         offered.set(target.connect());
         epoll.signal();
         return;
-      } catch (IOException e) {
+      } catch (IOException | RuntimeException e) {
         var reason = String.valueOf(e.getMessage());
         if (!reason.equals(lastReason)) {
           LOG.log(Level.WARNING, "cannot reconnect: {0}", reason);

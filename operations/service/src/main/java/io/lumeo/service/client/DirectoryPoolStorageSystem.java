@@ -277,7 +277,7 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
     private final String volume;
     private final List<VolumeRange> parts;
     private final boolean writable;
-    private VolumeRangeChannel current;
+    private volatile VolumeRangeChannel current;
 
     ResumingChannel(
         VolumeRangeChannel first, String volume, List<VolumeRange> parts, boolean writable) {
@@ -295,9 +295,22 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
 
     @Override
     protected <T> T forward(ChannelCall<T> call) throws StorageException {
+      var channel = current;
       try {
-        return call.apply(current);
+        return call.apply(channel);
       } catch (StorageException.Busy busy) {
+        return call.apply(replace(channel, busy));
+      }
+    }
+
+    @Override
+    public boolean allowsConcurrentReads() {
+      return current.allowsConcurrentReads();
+    }
+
+    private synchronized VolumeRangeChannel replace(
+        VolumeRangeChannel failed, StorageException.Busy busy) throws StorageException {
+      if (current.equals(failed)) {
         var server = awaitServer(busy);
         if (server
             .inventory()
@@ -306,11 +319,10 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
             .isEmpty()) {
           throw busy; // the server's clients may have changed it
         }
-        var previous = current;
         current = server.open(volume, parts, writable);
-        previous.close();
-        return call.apply(current);
+        failed.close();
       }
+      return current;
     }
   }
 }
