@@ -29,6 +29,8 @@ public final class DiskBenchmark {
   private static final Target NONE = new Target.None();
 
   private static final Workload STREAM = new Workload("stream", "a stream at depth 4", THROUGHPUT);
+  private static final Workload SNAPSHOT_STREAM =
+      new Workload("snapshot-stream", "a stream with a snapshot", THROUGHPUT);
   private static final Workload SCATTER = new Workload("scatter", "4 KiB writes at depth 16", RATE);
   private static final Workload DEEP_STREAM =
       new Workload("deep-stream", "a stream at depth 128", THROUGHPUT);
@@ -117,7 +119,7 @@ public final class DiskBenchmark {
     alone(RANDOM_READ, new Target.AtLeast(0.95));
     alone(SMALL_READ, NONE);
     longestCommit("beside the deletion of a snapshot", once("beside", "delete"), 0.25);
-    alone(AFTER_SNAPSHOT, NONE);
+    alone(AFTER_SNAPSHOT, new Target.AtLeast(2));
     double mib = numbers(LUMEO, "memory").getFirst();
     add(
         new BenchmarkResult(
@@ -125,8 +127,8 @@ public final class DiskBenchmark {
   }
 
   private void neighbors() throws IOException, InterruptedException {
-    for (var workload : List.of(STREAM, SCATTER)) {
-      beside(workload, new Target.AtMost(0.1), new Target.AtLeast(0.7), new Target.AtLeast(0.9));
+    for (var workload : List.of(STREAM, SNAPSHOT_STREAM, SCATTER)) {
+      beside(workload, new Target.AtMost(0.1), new Target.AtLeast(0.9), new Target.AtLeast(0.9));
     }
     beside(DEEP_STREAM, new Target.AtMost(0.25), NONE, NONE);
   }
@@ -140,7 +142,7 @@ public final class DiskBenchmark {
   private void jobs() throws IOException, InterruptedException {
     var backups = compare(List.of("backup"), List.of("restic"));
     ratio("first backup of 1 GiB : restic", backups, 0, THROUGHPUT, new Target.AtLeast(1));
-    ofDisk("scrub of 1 GiB", once("scrub").column(0), 0.8);
+    ofDisk("scrub of 1 GiB", once("scrub").column(0), 0.9);
     longestCommit("beside a scrub", once("beside", "scrub"), 0.25);
     longestCommit("beside a backup", once("beside", "backup"), 0.25);
     longestCommit("beside a move", once("beside", "move"), 0.25); // which leaves this disk
