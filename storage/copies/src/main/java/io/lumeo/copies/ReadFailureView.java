@@ -1,16 +1,12 @@
 package io.lumeo.copies;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.problem.Message;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.ForwardingRangeChannel;
-import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.List;
 
 /// A storage system that notices when a read fails, so that a transfer can report the damage that
@@ -31,7 +27,7 @@ final class ReadFailureView extends ForwardingStorageSystem {
     try {
       return transfer.apply(view);
     } catch (StorageException.CommandFailed | StorageException.Unavailable failure) {
-      throw view.hasFailed ? view.explain(snapshot, failure) : failure;
+      throw view.hasFailed ? SnapshotDamage.explain(system, snapshot, failure) : failure;
     }
   }
 
@@ -60,25 +56,5 @@ final class ReadFailureView extends ForwardingStorageSystem {
         channel.close();
       }
     };
-  }
-
-  private StorageException explain(Volume snapshot, StorageException failure) {
-    try {
-      var inventory = system.basicInventory();
-      var ranges =
-          inventory.volume(snapshot.uuid()).map(VolumeDamage::unreadableIn).orElse(List.of());
-      if (!ranges.isEmpty()) {
-        var damaged =
-            DamageMark.refusal(
-                Message.of("read"),
-                new VolumeNameResolver(inventory).address(snapshot).path(),
-                ranges);
-        damaged.addSuppressed(failure);
-        return damaged;
-      }
-    } catch (StorageException unreachable) {
-      failure.addSuppressed(unreachable);
-    }
-    return failure;
   }
 }

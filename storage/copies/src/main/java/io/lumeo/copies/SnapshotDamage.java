@@ -3,11 +3,14 @@ package io.lumeo.copies;
 import static io.lumeo.storage.content.MappedRange.UNIT_BYTES;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.Timeline;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.TreeSet;
@@ -20,6 +23,29 @@ public final class SnapshotDamage {
   private static final int MAX_MARKS = 32;
 
   private SnapshotDamage() {}
+
+  /// Returns the damage that a pool has recorded for a volume whose read has failed, or else the
+  /// failure itself.
+  public static StorageException explain(
+      StorageSystem system, Volume snapshot, StorageException failure) {
+    try {
+      var inventory = system.basicInventory();
+      var ranges =
+          inventory.volume(snapshot.uuid()).map(VolumeDamage::unreadableIn).orElse(List.of());
+      if (!ranges.isEmpty()) {
+        var damaged =
+            DamageMark.refusal(
+                Message.of("read"),
+                new VolumeNameResolver(inventory).address(snapshot).path(),
+                ranges);
+        damaged.addSuppressed(failure);
+        return damaged;
+      }
+    } catch (StorageException unreachable) {
+      failure.addSuppressed(unreachable);
+    }
+    return failure;
+  }
 
   /// Marks a snapshot, and the later ones of its volume that share the ranges with it.
   ///

@@ -45,7 +45,9 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
     long stepBytes =
         Math.min(
             rest.lengthBytes(), Math.clamp(data.freeBytes() / 16, MIN_STEP_BYTES, MAX_STEP_BYTES));
-    check(List.of(new VolumeRange(rest.offset(), stepBytes)), data);
+    if (requiredBytes(List.of(new VolumeRange(rest.offset(), stepBytes))) > data.freeBytes()) {
+      check(List.of(rest), data); // fails with what all of it may need
+    }
     return stepBytes;
   }
 

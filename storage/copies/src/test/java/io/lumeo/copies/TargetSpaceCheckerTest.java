@@ -32,6 +32,8 @@ class TargetSpaceCheckerTest {
     assertThat(space.checkStep(rest)).isEqualTo(16 * MIB);
     system.write(neighbor, 10 * MIB);
     assertThat(space.checkStep(new VolumeRange(0, MIB))).isEqualTo(MIB);
-    assertThatThrownBy(() -> space.checkStep(rest)).isInstanceOf(StorageException.OutOfSpace.class);
+    assertThatThrownBy(() -> space.checkStep(new VolumeRange(0, 50 * MIB)))
+        .isInstanceOf(StorageException.OutOfSpace.class)
+        .hasMessageContaining("40 MiB more");
   }
 }

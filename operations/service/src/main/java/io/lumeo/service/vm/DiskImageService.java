@@ -9,6 +9,7 @@ import io.lumeo.block.WritebackPacer;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotDamage;
 import io.lumeo.copies.TargetSpaceChecker;
 import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.nbd.server.TemporaryNbdServer;
@@ -172,6 +173,8 @@ public record DiskImageService(LocalServiceContext context) {
         directory.rename(partialName, String.valueOf(file.getFileName()));
         directory.flush();
         return new ExportedImage(file.toString(), actualFormat, volume.sizeBytes(), dataBytes);
+      } catch (StorageException.CommandFailed | StorageException.Unavailable failure) {
+        throw SnapshotDamage.explain(system, volume, failure);
       } finally {
         if (!volume.isSnapshot()) {
           new StagingCopies(context, run.applier()).delete(system, snapshot);

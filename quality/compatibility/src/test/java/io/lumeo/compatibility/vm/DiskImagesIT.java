@@ -1,5 +1,6 @@
 package io.lumeo.compatibility.vm;
 
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.HostShell;
@@ -10,6 +11,7 @@ import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -57,6 +59,17 @@ class DiskImagesIT {
 
     assertFails("already exists", "volume", "export", "disk", copy);
     assertFails("already exists", "volume", "import", "disk", image);
+  }
+
+  @Test
+  void anExportNamesTheDamageThatItFinds() throws IOException {
+    lumeo("volume", "import", "disk", create("disk.raw", "raw", "8M", "-P 1 4M 4M"))
+        .expectSuccess();
+    try (var data = FileChannel.open(directory.resolve("pool/pool.data"), WRITE)) {
+      data.write(ByteBuffer.wrap(new byte[] {2}), MIB);
+    }
+
+    assertFails("5242880", "volume", "export", "disk", directory.resolve("copy.raw"));
   }
 
   @Test
