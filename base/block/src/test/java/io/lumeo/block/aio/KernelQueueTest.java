@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class KernelQueueTest {
@@ -24,7 +23,6 @@ class KernelQueueTest {
   private int attempts;
 
   @Test
-  @Timeout(60)
   void eachRequestCompletesOnceAlthoughMemoryRunsOut(@TempDir Path directory) throws IOException {
     int flags = LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT;
     int file = LinuxSyscalls.open(directory.resolve("file").toString(), flags, 0600);

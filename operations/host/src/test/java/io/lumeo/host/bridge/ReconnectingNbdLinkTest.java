@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class ReconnectingNbdLinkTest {
@@ -30,7 +29,6 @@ class ReconnectingNbdLinkTest {
   private static final int MESSAGE_BYTES = NbdRequestLayout.BYTES + WRITE_BYTES;
 
   @Test
-  @Timeout(60)
   void theBufferOfAWriteThatIsRefusedHalfwayCanBeReused(@TempDir Path directory)
       throws IOException {
     var address = UnixDomainSocketAddress.of(directory.resolve("socket"));

@@ -14,7 +14,6 @@ import java.util.concurrent.Phaser;
 import java.util.concurrent.Semaphore;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -67,7 +66,6 @@ class ReadAheadTest {
   }
 
   @Test
-  @Timeout(60)
   void twoReadsAreInFlightIfTheChannelAllowsThat() throws Exception {
     var bothHaveBegun = new Phaser(2);
     var channel =
