@@ -94,6 +94,7 @@ class HostConfirmationTest {
     known.add("backup forget"); // BackupServiceTest sees it ask
     known.add("backup restore"); // covered by MachineRecoveryIT
     known.addAll(List.of("backup unlock", "policy adopt")); // covered by BackupOwnershipIT
+    known.add("backup repository trust"); // likewise
     known.addAll(List.of("policy add", "policy set")); // they ask before backups can expire
     known.add("migration cancel"); // covered by MigrationCommandsTest
     known.add("client gc"); // needs a cluster: covered by S3WebTrafficIT
