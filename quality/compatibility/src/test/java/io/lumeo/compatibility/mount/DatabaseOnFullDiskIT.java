@@ -23,7 +23,7 @@ class DatabaseOnFullDiskIT {
       """
       mount -t tmpfs none /run
       export PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH PGDATA=/run/v/db PGHOST=/run/v/db
-      trap 'tail -n 30 /run/lumeo-attachments/*/bridge.log up.log load.log doctor.log >&2' EXIT
+      trap 'tail -n 30 /run/lumeo-attachments/*/bridge.log up.log load.log doctor.log >&2 || true' EXIT
       pg() { env -C / setpriv --reuid=postgres --regid=postgres --clear-groups "$@"; }
       await() { until eval "$1"; do sleep 0.1; done; }
       up() { lumeo up disk/pool --nbd unix --rest 0 "$@" >>up.log 2>&1 & server=$!; await 'test -e disk/pool/server.json'; }
