@@ -151,8 +151,9 @@ class VolumeHoldersIT {
                   "if=" + device, "of=/dev/null", "bs=4k", "skip=999", "count=1", "iflag=direct")) {
         try (var victim =
             ExternalTool.named("nbdkit").start("-fv", "-U", socket().getPath(), "memory", "1T")) {
+          // The mount gives each connection up during its handshake, and tries another.
           victim.await(
-              () -> victim.output().contains("NBD_CMD_DISC") || victim.output().contains("pread"));
+              () -> victim.output().contains("memory[5]") || victim.output().contains("pread"));
           assertThat(victim.output()).doesNotContain("pread");
         }
         server = server.restart();
