@@ -60,14 +60,17 @@ class StockMachineIT {
         """);
   }
 
+  /// The mirror is for a conda-forge whose Maven is too old.
   @Test
-  void anOrdinaryUserGetsEverythingFromCondaForge() throws IOException {
+  void anOrdinaryUserGetsTheToolsFromCondaForge() throws IOException {
+    mirror("maven");
     Files.copy(ExternalTool.find("micromamba"), tree.resolve("usr/local/bin/micromamba"));
 
     var output =
         inside(
             "user",
-            TWO_COMMANDS
+            "export LUMEO_MIRROR=/mirror\n"
+                + TWO_COMMANDS
                 + """
                 sudo bin/lumeo --version
                 rm app/server/target/current/built
@@ -82,22 +85,9 @@ class StockMachineIT {
     assertThat(tree.resolve("root/.cache/lumeo/toolchain")).doesNotExist();
   }
 
-  /// This machine's JDK and Node.js stand in for the makers' archives.
   @Test
-  void rootGetsMavenFromAptAndTheRestFromAMirror() {
-    outside(
-        """
-        eval "$("$ROOT/packaging/toolchain/setup" node)"
-        mkdir -p mirror node/bin
-        cp "$(command -v node)" node/bin
-        cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." node/npm
-        ln -s ../npm/bin/npm-cli.js node/bin/npm
-        tar -c node | gzip -1 >mirror/node.tar.gz
-        tar -c --dereference --exclude=src.zip -C "$JAVA_HOME/.." "${JAVA_HOME##*/}" | gzip -1 >mirror/jdk.tar.gz
-        for tool in jdk node; do
-          echo "$tool any $(sha256sum <mirror/$tool.tar.gz | cut -c -64) https://maker.invalid/$tool.tar.gz"
-        done >root/lumeo/packaging/toolchain/archives.txt
-        """);
+  void rootGetsTheToolsFromAMirrorAndTheirLibraryFromApt() {
+    mirror("jdk maven node");
 
     var output =
         inside("root", "export LUMEO_MIRROR=/mirror LUMEO_INSTALL_PACKAGES=yes\n" + TWO_COMMANDS);
@@ -105,6 +95,26 @@ class StockMachineIT {
     assertThat(output)
         .contains("unpacking jdk.tar.gz into ", "root/.cache/lumeo/toolchain/")
         .contains("installing it for all users: apt-get install", "test: passed", "vol0");
+  }
+
+  /// Fills `/mirror` with this machine's tools, which stand in for the makers' archives.
+  private void mirror(String tools) {
+    outside(
+        """
+        eval "$("$ROOT/packaging/toolchain/setup")"
+        mkdir -p mirror node/bin
+        cp "$(command -v node)" node/bin
+        cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." node/npm
+        ln -s ../npm/bin/npm-cli.js node/bin/npm
+        ln -s "$JAVA_HOME" jdk
+        ln -s "$(mvn --batch-mode --version | sed -n 's/^Maven home: //p')" maven
+        for tool in %s; do
+          tar -c $([ $tool = node ] || echo --dereference) --exclude=src.zip $tool | gzip -1 >mirror/$tool.tar.gz
+          echo "$tool any $(sha256sum <mirror/$tool.tar.gz | cut -c -64) https://maker.invalid/$tool.tar.gz"
+        done | tee {root,home/user}/lumeo/packaging/toolchain/archives.txt
+        rm jdk maven
+        """
+            .formatted(tools));
   }
 
   /// Runs a script on this machine, in the root directory of the new one.

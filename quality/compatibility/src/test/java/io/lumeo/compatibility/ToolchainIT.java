@@ -36,7 +36,7 @@ class ToolchainIT {
   /// An apt that has Maven, but only the Node.js of Debian 12.
   private static final String APT =
       """
-      stub path/apt-cache 'case $2 in maven) echo "  Candidate: 3.8.7-1" ;; nodejs) echo "  Candidate: 18.20.4+dfsg-1" ;; esac'
+      stub path/apt-cache 'case $2 in maven) echo "  Candidate: 3.10.3-1" ;; nodejs) echo "  Candidate: 18.20.4+dfsg-1" ;; esac'
       stub path/apt-get 'echo "$*" >installed; cp tools/maven/bin/mvn path'
       stub path/sudo 'echo "$*" >elevated; exec "$@"'
       """;
@@ -55,7 +55,7 @@ class ToolchainIT {
     stub tools/jdk/bin/java 'cp "$2" "$3"'
     echo 'JAVA_RUNTIME_VERSION="25.0.1+8"' >tools/jdk/release
     stub tools/maven/bin/mvn ''
-    stub tools/node/bin/node 'echo v24.1.0'
+    stub tools/node/bin/node 'echo v26.1.0'
     stub tools/node/bin/npm ''
     for tool in jdk maven node; do
       tar -czf mirror/$tool.tar.gz -C tools $tool
@@ -144,6 +144,28 @@ class ToolchainIT {
   }
 
   @Test
+  void theLibraryThatNodeLacksIsNamedAndInstalledOnlyWithConsent() {
+    var refused =
+        bash(
+            """
+            stub tools/node/bin/node "[ -e $PWD/installed ] && echo v26.1.0 || { echo 'libatomic.so.1: cannot open' >&2; exit 127; }"
+            tar -czf mirror/node.tar.gz -C tools node
+            echo "node any $(sha256sum <mirror/node.tar.gz | cut -c -64) https://maker.invalid/node.tar.gz" >checkout/packaging/toolchain/archives.txt
+            stub path/id 'echo 0'
+            stub path/apt-cache '[ $2 != libatomic1 ] || echo "  Candidate: 12.2.0-14"'
+            stub path/apt-get '[ $1 != install ] || echo "$*" >installed'
+            variables=LUMEO_MIRROR=mirror setup node
+            """);
+    assertThat(refused.expectExit(1).stderr()).contains("Install libatomic");
+    assertThat(scratch.resolve("installed")).doesNotExist();
+
+    var agreed = bash("variables=LUMEO_INSTALL_PACKAGES=yes setup node").expectSuccess();
+
+    assertThat(agreed.stderr()).doesNotContain("downloading");
+    assertThat(scratch.resolve("installed")).content().endsWith(" libatomic1\n");
+  }
+
+  @Test
   void onlyTheConsoleNeedsNode() {
     var withoutNode = bash("rm mirror/node.tar.gz; variables=LUMEO_MIRROR=mirror setup");
 
@@ -152,21 +174,14 @@ class ToolchainIT {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "v18.20.4, 1",
-    "v20.18.3, 1",
-    "v20.19.0, 0",
-    "v22.13.1, 0",
-    "v23.11.0, 1",
-    "v26.0.0, 0"
-  })
-  void theNodeOnThePathIsUsedIfViteSupportsIt(String version, int exitCode) {
+  @CsvSource({"v18.20.4, 1", "v24.21.0, 1", "v26.0.0, 0", "v27.1.0, 0"})
+  void theNodeOnThePathIsUsedIfItIsNewEnough(String version, int exitCode) {
     bash("stub path/npm ''; stub path/node 'echo %s'; setup --offline node".formatted(version))
         .expectExit(exitCode);
   }
 
   @ParameterizedTest
-  @CsvSource({"3.6.3, 1", "3.8.7, 0", "3.10.0, 0"})
+  @CsvSource({"3.8.7, 1", "3.9.16, 1", "3.10.0, 0", "4.0.0, 0"})
   void theMavenOnThePathIsUsedIfItIsNewEnough(String version, int exitCode) {
     bash("""
     stub m/bin/mvn ''; stub m/lib/maven-core-%s.jar ''; ln -s ../m/bin/mvn path
