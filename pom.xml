@@ -91,60 +91,60 @@
 
     <!-- Libraries -->
     <jspecify.version>1.0.1</jspecify.version>
-    <record-builder.version>52</record-builder.version>
+    <record-builder.version>53</record-builder.version>
     <picocli.version>4.7.7</picocli.version>
-    <jackson.version>3.3.0</jackson.version>
-    <helidon.version>4.5.0</helidon.version>
+    <jackson.version>3.3.1</jackson.version>
+    <helidon.version>4.5.5</helidon.version>
     <!-- The version that the AWS SDK uses. -->
     <httpclient.version>5.6.4</httpclient.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <prometheus-metrics.version>1.10.0</prometheus-metrics.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <jdbi.version>3.55.0</jdbi.version>
+    <jdbi.version>3.56.0</jdbi.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <password4j.version>1.8.4</password4j.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
     <ratis.version>3.3.0</ratis.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
-    <grpc.version>1.85.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <zstd-jni.version>1.6.0-2</zstd-jni.version>
-    <re2j.version>1.8</re2j.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
+    <re2j.version>1.9</re2j.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
 
     <!-- Tests -->
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <lincheck.version>3.7</lincheck.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <greenmail.version>2.1.9</greenmail.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <greenmail.version>2.1.19</greenmail.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <jmh.version>1.37</jmh.version>
     <hadoop.version>3.5.0</hadoop.version>
 
     <!-- Build -->
-    <error-prone.version>2.50.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <spotless.version>3.11.0</spotless.version>
-    <jacoco.version>0.8.15</jacoco.version>
+    <spotless.version>3.12.0</spotless.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>
-    <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
+    <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
     <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
     <maven-jar-plugin.version>3.5.1</maven-jar-plugin.version>
-    <maven-enforcer-plugin.version>3.7.0</maven-enforcer-plugin.version>
+    <maven-enforcer-plugin.version>3.8.0</maven-enforcer-plugin.version>
     <maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
     <maven-install-plugin.version>3.2.0</maven-install-plugin.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
-    <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
-    <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
+    <exec-maven-plugin.version>3.8.1</exec-maven-plugin.version>
+    <protobuf-maven-plugin.version>5.1.14</protobuf-maven-plugin.version>
     <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
 
     <!-- For a second run that adds the profile `integration` to a build whose unit tests have passed. -->
@@ -856,7 +856,7 @@
                   <message>Lumeo is built with JDK 25; set JAVA_HOME to one.</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <dependencyConvergence/>
               </rules>

@@ -153,7 +153,8 @@
                 <arg>--should-stop=ifNoError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <!-- Modules say that they are null-marked; here there are none, and all packages are. -->
-                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.lumeo -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <!-- No caller changes a collection that a method returns, so an empty one may be immutable. -->
+                <arg>-Xplugin:ErrorProne -Xep:MixedMutabilityReturnType:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.lumeo -XepOpt:NullAway:JSpecifyMode=true</arg>
               </compilerArgs>
             </configuration>
           </execution>

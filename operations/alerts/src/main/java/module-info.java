@@ -10,7 +10,7 @@ module io.lumeo.alerts {
   requires io.prometheus.writer.text;
   requires jakarta.mail;
   requires java.sql;
-  requires re2j;
+  requires com.google.re2j;
   requires transitive io.lumeo.http;
   requires static io.soabase.recordbuilder.core;
   requires static transitive java.compiler;

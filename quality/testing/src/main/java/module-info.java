@@ -9,7 +9,7 @@ module io.lumeo.testing {
   requires transitive io.lumeo.storage;
   requires static transitive org.jspecify;
   requires transitive org.junit.jupiter.api;
-  requires awaitility;
+  requires org.awaitility;
   requires java.xml;
   requires jdk.httpserver;
   requires jdk.jfr;

@@ -1,5 +1,7 @@
 package io.lumeo.alerts;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import java.util.Map;
@@ -31,12 +33,13 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
           "invalid matcher '%s': expected a form such as host=\"db1\" or lv=~\"test-.*\""
               .formatted(text));
     }
+    var operator = requireNonNull(form.group(2));
     var matcher =
         new LabelMatcher(
-            form.group(1),
-            form.group(2).startsWith("="),
-            form.group(2).endsWith("~"),
-            form.group(3) == null ? form.group(4) : form.group(3));
+            requireNonNull(form.group(1)),
+            operator.startsWith("="),
+            operator.endsWith("~"),
+            requireNonNull(form.group(3) == null ? form.group(4) : form.group(3)));
     try {
       if (matcher.expression && matcher.isTooLarge()) {
         throw new PatternSyntaxException("the expression is too large", matcher.value);
@@ -55,7 +58,7 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
     double innermost = 1;
     for (var counts = COUNT.matcher(value); counts.find(); ) {
       double count = Math.max(1, Double.parseDouble(counts.group(2)));
-      if (counts.group(1).isEmpty()) {
+      if ("".equals(counts.group(1))) {
         innermost = Math.max(innermost, count);
       } else {
         estimate *= count;

@@ -60,13 +60,13 @@ public final class ClusterCommands {
   /// The structured output of `adopt`.
   record AdoptResult(String name, String uuid) {}
 
-  /// The structured output of `remove`.
+  /// The structured output of the remove command.
   record RemoveResult(String removed) {}
 
-  /// The structured output of `approve`.
+  /// The structured output of the approve command.
   record ApproveResult(List<PendingRenewal> approved) {}
 
-  /// The structured output of `revoke`.
+  /// The structured output of the revoke command.
   record RevokeResult(String revoked, Role role) {}
 
   @Command(

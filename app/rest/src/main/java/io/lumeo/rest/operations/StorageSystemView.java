@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// A summary of a system.
 ///
 /// @param address the SYSTEM that names it in the addresses of commands
-/// @param kind the configured kind, such as `lvm` or `pool`
+/// @param kind the configured kind, such as `lvm` or `ceph`
 /// @param location its directory or SSH destination; `this machine` for local LVM
 /// @param commandOptions the options that a command on the server needs to resolve its name
 /// @param status the worst of its pools, volumes and alerts; at least a warning while it is

@@ -287,6 +287,7 @@ public final class PoolMove implements Closeable {
         && status.mode() != PoolMode.FAIL;
   }
 
+  @SuppressWarnings("MustBeClosedChecker") // an abandoned call may still use the arena
   private void copyAll(DiskMirror mirror, boolean usesSpaceMap, PoolProgressMonitor progress)
       throws IOException {
     long sizeBytes = usesSpaceMap ? volumes.status().dataTotalBytes() : mirror.sizeBytes();
@@ -318,6 +319,7 @@ public final class PoolMove implements Closeable {
   }
 
   /// The disk may only have been offline for a moment.
+  @SuppressWarnings("MustBeClosedChecker") // an abandoned call may still use the arena
   private void retryUnreadable(DiskMirror data, PoolProgressMonitor progress) throws IOException {
     var arena = Arena.ofShared();
     try (Closeable _ = () -> target.afterAbandonedCalls(arena::close)) {

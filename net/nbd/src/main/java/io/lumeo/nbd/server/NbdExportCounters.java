@@ -47,12 +47,11 @@ final class NbdExportCounters {
 
   /// Records the latency of a read, write or flush whose reply is ready.
   void recordLatency(NbdCommand command, long lengthBytes, long arrivalNanos) {
-    if (command == NbdCommand.READ) {
-      io.record(IoOperation.READ, lengthBytes, arrivalNanos);
-    } else if (command == NbdCommand.WRITE) {
-      io.record(IoOperation.WRITE, lengthBytes, arrivalNanos);
-    } else if (command == NbdCommand.FLUSH) {
-      io.record(IoOperation.FLUSH, 0, arrivalNanos);
+    switch (command) {
+      case READ -> io.record(IoOperation.READ, lengthBytes, arrivalNanos);
+      case WRITE -> io.record(IoOperation.WRITE, lengthBytes, arrivalNanos);
+      case FLUSH -> io.record(IoOperation.FLUSH, 0, arrivalNanos);
+      default -> {}
     }
   }
 

@@ -74,7 +74,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
     return "move-%s-%06x".formatted(stem(volume), random.nextInt(1 << (4 * MARK_LENGTH)));
   }
 
-  /// A host that is not under `hosts`, with a name that only this migration has.
+  /// A host that is not configured, with a name that only this migration has.
   static HostSettings ownHost(String id, HostSettings host) {
     return new HostSettings("to-%s-%s".formatted(stem(host.name()), mark(id)), host.location());
   }

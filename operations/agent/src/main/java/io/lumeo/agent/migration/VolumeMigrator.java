@@ -116,7 +116,7 @@ public record VolumeMigrator(
 
   /// Where a volume is to go.
   ///
-  /// @param address how commands name the host, if it is not under `hosts`
+  /// @param address how commands name the host, if it is not a configured one
   /// @param pool empty for its only one
   /// @param name of the new volume; null for that of the old
   public record Target(

@@ -11,7 +11,7 @@ import java.util.Optional;
 ///
 /// @param volume the volume's uuid, since its name changes when the migration finishes
 /// @param name the volume's name at the destination
-/// @param host the destination, if it is not listed under `hosts`; used only by the migration
+/// @param host the destination, if it is not a configured host; used only by the migration
 /// @param address the destination as given on the command line
 public record MigrationSettings(
     String volume, String name, Optional<HostSettings> host, Optional<String> address) {
