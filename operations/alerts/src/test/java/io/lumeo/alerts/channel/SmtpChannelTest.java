@@ -60,7 +60,7 @@ class SmtpChannelTest {
   }
 
   private SmtpChannel start(String protocol, Security encryption, String user, String password) {
-    server = new GreenMail(new ServerSetup(0, "127.0.0.1", protocol));
+    server = new GreenMail(new ServerSetup(0, "127.0.0.1", protocol).startTlsEnabled(false));
     server.start();
     server.setUser("lumeo@example.org", "lumeo", PASSWORD);
     var smtp = protocol.equals(ServerSetup.PROTOCOL_SMTPS) ? server.getSmtps() : server.getSmtp();
@@ -153,7 +153,7 @@ class SmtpChannelTest {
     assertThat(server.getReceivedMessages()).hasSize(2);
   }
 
-  /// GreenMail does not support STARTTLS, so the server is scripted.
+  /// GreenMail does not report the order of the commands, so the server is scripted.
   @Test
   void thePasswordIsSentAfterStarttlsOnly() throws Exception {
     try (var script = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
