@@ -358,7 +358,9 @@ public final class SnapshotCopier {
               new DeltaTransfer(source, snapshot.uuid(), target, copy, targetSpace, progress)
                   .transfer(proposal.delta(), proposal.resumable().isPresent());
         } catch (StorageException failure) {
-          targetSpace.cleanUp(copy, failure, true, applier);
+          if (targetSpace.cleanUp(copy, failure, true, applier)) {
+            releaseHoldAfter(failure);
+          }
           throw failure;
         }
         applier.applyOrThrow(target, new Change.SealCopy(copy));
@@ -408,14 +410,30 @@ public final class SnapshotCopier {
       }
       applier.applyOrThrow(target, new Change.Purge(uuid));
       if (proposal.resumable().isEmpty()) {
-        throw new CommandFailed(
-            "the new copy %s on %s differed from its source and was deleted; check that nothing else writes to it, and check the disks and the network, then copy again"
-                .formatted(copy.name(), target.name()));
+        var failure =
+            new CommandFailed(
+                "the new copy %s on %s differed from its source and was deleted; check that nothing else writes to it, and check the disks and the network, then copy again"
+                    .formatted(copy.name(), target.name()));
+        releaseHoldAfter(failure);
+        throw failure;
       }
       warnings.add(
           "the incomplete copy %s had been modified, so the copy started over"
               .formatted(copy.name()));
       return Optional.empty();
+    }
+
+    /// A deleted copy needs no hold, but one in another pool of the target may. An error is added
+    /// to `failure`.
+    private void releaseHoldAfter(StorageException failure) {
+      try {
+        if (target.basicInventory().volumes().stream()
+            .noneMatch(other -> isCopyOf(other, request.snapshot()))) {
+          release(source.basicInventory().volume(request.snapshot()).stream(), request.holder());
+        }
+      } catch (StorageException e) {
+        failure.addSuppressed(e);
+      }
     }
 
     /// Checks a pair in the direction in which it was copied. In a reverse copy, the source's size
@@ -532,14 +550,18 @@ public final class SnapshotCopier {
         sourceInventory
             .volume(request.snapshot())
             .orElseThrow(() -> notFound(source, request.snapshot()));
-    var tag = VolumeTags.hold(request.holder());
-    for (var other : sourceInventory.volumes()) {
-      if (other.tags().contains(tag)
-          && originOf(other).equals(originOf(copied))
-          && Timeline.isOlder(other, copied)) {
-        changeHold(
-            other, new Change.SetTags(other.uuid(), new TreeSet<>(), new TreeSet<>(List.of(tag))));
-      }
+    release(
+        sourceInventory.volumes().stream()
+            .filter(other ->
+                originOf(other).equals(originOf(copied)) && Timeline.isOlder(other, copied)),
+        request.holder());
+  }
+
+  private void release(Stream<Volume> snapshots, String holder) throws StorageException {
+    var tag = VolumeTags.hold(holder);
+    for (var held : snapshots.filter(one -> one.tags().contains(tag)).toList()) {
+      changeHold(
+          held, new Change.SetTags(held.uuid(), new TreeSet<>(), new TreeSet<>(List.of(tag))));
     }
   }
 

@@ -55,7 +55,8 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   /// other volumes some space. An error of the deletion is added to `failure`.
   ///
   /// @param isResumable whether another attempt can succeed
-  public void cleanUp(
+  /// @return whether it was deleted
+  public boolean cleanUp(
       String copy,
       StorageException failure,
       boolean isResumable,
@@ -63,10 +64,12 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
     try {
       if (!isResumable || failure instanceof OutOfSpace || isNearlyFull()) {
         applier.applyOrThrow(system, new Change.Purge(copy));
+        return true;
       }
     } catch (StorageException e) {
       failure.addSuppressed(e);
     }
+    return false;
   }
 
   private boolean isNearlyFull() throws StorageException {

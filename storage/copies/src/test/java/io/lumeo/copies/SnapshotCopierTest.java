@@ -196,6 +196,7 @@ class SnapshotCopierTest {
         .isInstanceOf(OutOfSpace.class)
         .hasMessageContaining("3 MiB more is needed");
     assertThat(there.contents().volumes()).noneMatch(Volume::isIncompleteCopy);
+    assertThat(held()).isEmpty();
     there.freeData("pool", 100 * MIB);
     assertThat(here.hasSameContent(large.uuid(), there, copy(large).volume())).isTrue();
   }
@@ -321,6 +322,7 @@ class SnapshotCopierTest {
 
     assertThatThrownBy(() -> copy(monday)).hasMessageContaining("differed from its source");
     assertThat(there.contents().volumes()).isEmpty();
+    assertThat(held()).isEmpty();
   }
 
   @ParameterizedTest
