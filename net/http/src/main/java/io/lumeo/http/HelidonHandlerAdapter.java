@@ -1,5 +1,8 @@
 package io.lumeo.http;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.helidon.common.buffers.DataReader;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -24,9 +27,7 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.stream.Collectors;
 import org.slf4j.MDC;
 
 /// Converts Helidon's request to a [HttpServerRequest], calls the handler, and sends its
@@ -37,13 +38,9 @@ record HelidonHandlerAdapter(
     HttpConnectionLimiter connections,
     HttpHandlerThreads threads) {
   private static final Logger LOG = System.getLogger(HelidonHandlerAdapter.class.getName());
-  private static final int UNDECODABLE = 0xFFFD;
 
   /// Each connection has its own thread, and Helidon exposes its reader only to listeners.
   private static final ThreadLocal<DataReader> READER = new ThreadLocal<>();
-
-  /// Helidon decodes header values as ASCII, which loses the UTF-8 that an S3 client has signed.
-  private static final ThreadLocal<String> RAW_HEADERS = new ThreadLocal<>();
 
   /// Also calls the debug logger that it replaces. With two listeners, Helidon passes the headers
   /// to neither.
@@ -55,7 +52,6 @@ record HelidonHandlerAdapter(
         @Override
         public void prologue(ConnectionContext context, HttpPrologue prologue) {
           log.prologue(context, prologue);
-          RAW_HEADERS.set(peekHeaders(context.dataReader()));
         }
 
         @Override
@@ -65,13 +61,10 @@ record HelidonHandlerAdapter(
         }
       };
 
-  /// What [#LISTENER] has captured on the connection's thread.
-  private record RawRequest(DataReader reader, String headers) {}
-
   void handle(ServerRequest received, ServerResponse serverResponse) {
-    var raw = new RawRequest(READER.get(), RAW_HEADERS.get());
-    if (!threads.tryRun(() -> respond(handler, received, raw, serverResponse))) {
-      respond(HelidonHandlerAdapter::refuse, received, raw, serverResponse);
+    var reader = READER.get();
+    if (!threads.tryRun(() -> respond(handler, received, reader, serverResponse))) {
+      respond(HelidonHandlerAdapter::refuse, received, reader, serverResponse);
     }
   }
 
@@ -87,7 +80,7 @@ record HelidonHandlerAdapter(
   private void respond(
       HttpServer.Handler responder,
       ServerRequest received,
-      RawRequest raw,
+      DataReader reader,
       ServerResponse serverResponse) {
     var id = HttpServerRequest.newId();
     var endpoints =
@@ -100,7 +93,7 @@ record HelidonHandlerAdapter(
               .withSecurityHeaders();
       var lines =
           new JsonProgressStream(exchange.body(new ResponseBody(progressHead, serverResponse)));
-      var request = request(id, received, raw, lines, exchange);
+      var request = request(id, received, reader, lines, exchange);
       var response = responder.handleOrError(request);
       boolean keepAlive =
           HeaderValidator.hasUnambiguousFraming(request.fields())
@@ -139,7 +132,7 @@ record HelidonHandlerAdapter(
   private HttpServerRequest request(
       String id,
       ServerRequest received,
-      RawRequest raw,
+      DataReader reader,
       JsonProgressStream lines,
       HttpServerExchange exchange) {
     var peer =
@@ -155,7 +148,8 @@ record HelidonHandlerAdapter(
     for (var header : received.headers()) {
       var name = header.headerName().lowerCase();
       var value = String.join(",", header.allValues());
-      fields.put(name, value.indexOf(UNDECODABLE) < 0 ? value : utf8Value(raw, name));
+      // Helidon has a character for each byte, and S3 clients sign UTF-8.
+      fields.put(name, new String(value.getBytes(ISO_8859_1), UTF_8));
     }
     var forwarded = received.headers().values(HeaderNames.create(TrustedProxies.FORWARDED_FOR));
     var prologue = received.prologue();
@@ -166,7 +160,7 @@ record HelidonHandlerAdapter(
         prologue.query().rawValue(),
         proxies.clientAddress(peer, forwarded).getHostAddress(),
         fields,
-        new HttpRequestBody(received, raw.reader(), exchange),
+        new HttpRequestBody(received, reader, exchange),
         fields.getOrDefault("accept", "").contains(JsonProgressStream.MEDIA_TYPE)
             ? lines
             : ProgressListener.NONE,
@@ -233,7 +227,10 @@ record HelidonHandlerAdapter(
     if (response.content() instanceof ApiResponse.BufferedBody(var bytes)) {
       serverResponse.contentLength(bytes.length);
     }
-    response.headers().forEach(serverResponse::header);
+    response
+        .headers()
+        .forEach((name, value) ->
+            serverResponse.header(name, new String(value.getBytes(UTF_8), ISO_8859_1)));
   }
 
   /// Starts the response at its first use. Until then an error response can replace it.
@@ -276,32 +273,5 @@ record HelidonHandlerAdapter(
       }
       return out;
     }
-  }
-
-  /// Returns the header lines without consuming them, or nothing if they are too long.
-  private static String peekHeaders(DataReader reader) {
-    int scanned = 0;
-    boolean isLineEmpty = true;
-    while (scanned < HttpServer.MAX_HEADERS_KIB << 10) {
-      int length = Math.clamp(reader.available(), scanned + 1, scanned + 2048);
-      var bytes = reader.getBuffer(length);
-      for (; scanned < length; scanned++) {
-        int next = bytes.get(scanned);
-        if (next == '\n' && isLineEmpty) {
-          return bytes.readString(scanned, StandardCharsets.UTF_8);
-        }
-        isLineEmpty = next == '\n' || (isLineEmpty && next == '\r');
-      }
-    }
-    return "";
-  }
-
-  private static String utf8Value(RawRequest raw, String name) {
-    var prefix = name + ":";
-    return raw.headers()
-        .lines()
-        .filter(line -> line.regionMatches(true, 0, prefix, 0, prefix.length()))
-        .map(line -> line.substring(prefix.length()).trim())
-        .collect(Collectors.joining(","));
   }
 }

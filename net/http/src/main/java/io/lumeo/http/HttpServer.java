@@ -42,7 +42,7 @@ public final class HttpServer implements AutoCloseable {
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 
   /// Helidon's default.
-  static final int MAX_HEADERS_KIB = 16;
+  private static final int MAX_HEADERS_KIB = 16;
 
   /// A file name of 1,024 bytes is three times as long when encoded, and a listing names two.
   static final int MAX_REQUEST_LINE_BYTES = 16 << 10;
