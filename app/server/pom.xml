@@ -177,6 +177,22 @@
               <outputDirectory>${project.build.directory}/native/rocksdb</outputDirectory>
             </configuration>
           </execution>
+          <execution>
+            <!-- So does Netty, for BoringSSL. -->
+            <id>tls</id>
+            <phase>package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>netty-tcnative-boringssl-static</includeArtifactIds>
+              <includes>META-INF/native/*.so</includes>
+              <fileMappers>
+                <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+              </fileMappers>
+              <outputDirectory>${project.build.directory}/native/tls</outputDirectory>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

@@ -36,7 +36,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is out of space"
-          description: "Writes that need new space block, and fail after a timeout unless space becomes available. File systems in the pool may then become read-only."
+          description: "Writes that need new space block until space becomes available. If the pool has a timeout, as in LVM, they then fail, and file systems in the pool may become read-only."
           next_steps: "Extend the pool, free space on its disk if that is full, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolNeedsCheck
         expr: "lumeo_thin_pool_state{state=\"needs_check\"} >= 1"
@@ -209,7 +209,7 @@ groups:
           threshold: "0.8"
         annotations:
           summary: "Data of pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is {{ $value | humanizePercentage }} full"
-          description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
+          description: "When the pool is full, writes to all of its volumes block or fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDataFull
         expr: "lumeo_thin_pool_data_allocated_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.85"
@@ -218,7 +218,7 @@ groups:
           threshold: "0.85"
         annotations:
           summary: "Data of pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is {{ $value | humanizePercentage }} full"
-          description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
+          description: "When the pool is full, writes to all of its volumes block or fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDataFull
         expr: "lumeo_thin_pool_data_allocated_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.9"
@@ -227,7 +227,7 @@ groups:
           threshold: "0.9"
         annotations:
           summary: "Data of pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is {{ $value | humanizePercentage }} full"
-          description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
+          description: "When the pool is full, writes to all of its volumes block or fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDiskFull
         expr: "lumeo_thin_pool_disk_used_ratio >= 0.9"
@@ -236,7 +236,7 @@ groups:
           threshold: "0.9"
         annotations:
           summary: "The disk under pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is nearly full"
-          description: "The pool's files take disk space as they are written. When the disk is full, writes wait and then fail, even if the pool is not full, unless the pool has reserved its space."
+          description: "The pool's files take disk space as they are written. When the disk is full, writes wait or fail, even if the pool is not full, unless the pool has reserved its space."
           next_steps: "Free or add space on the disk that holds the pool's files.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDiskFull
         expr: "lumeo_thin_pool_disk_used_ratio >= 0.95"
@@ -245,7 +245,7 @@ groups:
           threshold: "0.95"
         annotations:
           summary: "The disk under pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is nearly full"
-          description: "The pool's files take disk space as they are written. When the disk is full, writes wait and then fail, even if the pool is not full, unless the pool has reserved its space."
+          description: "The pool's files take disk space as they are written. When the disk is full, writes wait or fail, even if the pool is not full, unless the pool has reserved its space."
           next_steps: "Free or add space on the disk that holds the pool's files.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: SnapshotFull
         expr: "lumeo_snapshot_cow_used_ratio >= 0.7"

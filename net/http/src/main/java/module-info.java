@@ -7,6 +7,7 @@ module io.lumeo.http {
   requires transitive io.helidon.common.tls;
   requires transitive io.lumeo.block;
   requires transitive io.lumeo.common;
+  requires io.helidon.common.task;
   requires io.helidon.common.uri;
   requires io.helidon.webserver;
   requires org.slf4j;

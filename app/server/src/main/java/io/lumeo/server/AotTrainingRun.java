@@ -1,17 +1,24 @@
 package io.lumeo.server;
 
-import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.service.StopSignal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /// The training run for the AOT cache of servers and transfers: a pool server and a cluster in this
-/// process, under common commands. `bin/lumeo` runs it once per build with `-XX:AOTCacheOutput`.
+/// process, under common commands and [ClusterTrainingTraffic]. `bin/lumeo` runs it once per build
+/// with `-XX:AOTCacheOutput`.
 final class AotTrainingRun {
+  /// Far above the time on a slow machine, and below that for which other first runs wait.
+  private static final Duration TIMEOUT = Duration.ofMinutes(12);
+
   private AotTrainingRun() {}
 
   /// Runs the training. The arguments are a scratch directory, and the command line of a
@@ -19,11 +26,30 @@ final class AotTrainingRun {
   public static void main(String[] arguments) throws IOException {
     var pool = Path.of(arguments[0], "pool");
     var client = List.of(arguments).subList(1, arguments.length);
-    try (var cluster = InProcessCluster.start(Path.of(arguments[0], "cluster"), 1, 3, 1)) {
+    CompletableFuture.delayedExecutor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        .execute(AotTrainingRun::abort);
+    try (var cluster = ClusterTrainingTraffic.startCluster(Path.of(arguments[0], "cluster"))) {
+      try {
+        new ClusterTrainingTraffic(cluster, 1 << 20).run();
+      } catch (IOException | IllegalStateException e) {
+        // A cache without these profiles is still far better than none.
+        logger().log(Level.WARNING, "the cluster's training traffic failed", e);
+      }
       var workload = new StopAfterCommands(pool, cluster.directory(), client);
       CommandTrainingRun.run(workload, "up", pool.toString(), "--rest", "0");
     }
     System.exit(0); // idle threads of Ratis would delay the exit
+  }
+
+  /// Ends a run that hangs. Lumeo then starts without a cache.
+  private static void abort() {
+    logger().log(Level.ERROR, "the training run timed out");
+    ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+    Runtime.getRuntime().halt(1);
+  }
+
+  private static System.Logger logger() {
+    return System.getLogger(AotTrainingRun.class.getName());
   }
 
   /// Runs the commands once the pool server is ready, and then lets it stop.

@@ -4,6 +4,8 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.ProcessEnvironment;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -42,7 +44,22 @@ final class CommandTrainingRun {
   }
 
   static void run(StopSignal stop, String... arguments) {
-    var console = CliConsole.system();
+    run(CliConsole.system(), stop, arguments);
+  }
+
+  /// Runs a command, and returns its standard output.
+  static String output(String... arguments) {
+    var system = CliConsole.system();
+    var output = new StringWriter();
+    run(
+        new CliConsole(
+            system.in(), new PrintWriter(output), system.err(), () -> false, system.command()),
+        StopSignal.NEVER,
+        arguments);
+    return output.toString();
+  }
+
+  private static void run(CliConsole console, StopSignal stop, String... arguments) {
     int exitCode =
         LumeoCommand.run(
             console,

@@ -6,6 +6,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.server.generation.PoolRevertGuard;
 import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.move.PoolDirectoryMove;
 import io.lumeo.thin.volume.PoolFiles;
@@ -71,17 +72,26 @@ public final class LumeoServer implements AutoCloseable {
   /// Starts the server with a management runtime, which is started later by [#startManagement].
   static LumeoServer start(ServerOptions options, ServerAgentRuntime.Factory factory)
       throws IOException {
-    return start(options, factory, new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT));
+    return start(
+        options,
+        Optional.empty(),
+        factory,
+        new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT));
   }
 
   /// Takes ownership of the supervisor.
+  ///
+  /// @param records empty if no client can outlive this process
   static LumeoServer start(
-      ServerOptions options, ServerAgentRuntime.Factory factory, ComponentSupervisor supervisor)
+      ServerOptions options,
+      Optional<PoolRevertGuard.RecordDirectories> records,
+      ServerAgentRuntime.Factory factory,
+      ComponentSupervisor supervisor)
       throws IOException {
     ServedPool pool = null;
     try {
       var events = new PendingAuditEvents();
-      pool = ServedPool.open(options, events::addHolderChange);
+      pool = ServedPool.open(options, records, events::addHolderChange);
       return new LumeoServer(
               options.directory(), options.rest(), Optional.of(pool), factory, supervisor, events)
           .startComponents(pool.isNew());

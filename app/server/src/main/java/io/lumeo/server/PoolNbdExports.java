@@ -79,7 +79,12 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// only if the pool has exactly one volume.
   @Override
   public NbdExport open(String name) throws IOException {
-    return open(find(name), null, false);
+    if (!name.startsWith(PoolHandle.COMMAND_EXPORT_PREFIX)) {
+      return open(find(name), null, false);
+    }
+    var export = open(find(name.substring(PoolHandle.COMMAND_EXPORT_PREFIX.length())), null, false);
+    export.stopWaitingForSpace();
+    return export;
   }
 
   @Override
@@ -334,6 +339,11 @@ public final class PoolNbdExports implements NbdExportProvider {
         owner.volumes.openReconnecting(id).close(); // starts the pool's mapping log
         device.surviveRestarts();
       }
+    }
+
+    @Override
+    public void stopWaitingForSpace() {
+      device.stopWaitingForSpace();
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolLockWaiter;
+import io.lumeo.server.generation.PoolRevertGuard;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.service.move.PoolDirectoryMove;
@@ -71,6 +72,7 @@ public final class ServedPool implements Closeable {
   private final boolean isNew;
   private final PoolNbdExports exports;
   private final PoolHandle service;
+  private final Optional<PoolRevertGuard> revertGuard;
   private final NbdServer nbd;
   private volatile Optional<InetSocketAddress> nbdAddress = Optional.empty();
 
@@ -89,16 +91,24 @@ public final class ServedPool implements Closeable {
       ServerOptions options,
       ThinVolumeManager volumes,
       boolean isNew,
+      Optional<PoolRevertGuard> revertGuard,
       PoolHolderStore.HolderListener holders)
       throws IOException {
+    this.revertGuard = revertGuard;
     this.options = options;
     this.volumes = volumes;
     this.isNew = isNew;
     volumes.addListener(ServedPool::log);
     this.exports = new PoolNbdExports(volumes);
-    exports.holderStore().setListener(holders);
+    exports
+        .holderStore()
+        .setListener((uuid, description) -> {
+          revertGuard.ifPresent(PoolRevertGuard::wake);
+          holders.onChange(uuid, description);
+        });
     this.service = new PoolHandle(volumes, new NbdClients());
     this.nbd = startNbd();
+    revertGuard.ifPresent(PoolRevertGuard::start);
 
     if (volumes.status().mode() == PoolMode.WRITE) {
       reclaimer.execute(() -> volumes.reclaim((_, _) -> !closing));
@@ -108,20 +118,24 @@ public final class ServedPool implements Closeable {
   /// Opens or creates the pool and starts serving it.
   ///
   /// @throws StorageException.Busy if the pool is open elsewhere or a port is in use
-  static ServedPool open(ServerOptions options, PoolHolderStore.HolderListener holders)
+  /// @throws StorageException.Refused if it is an older copy of the pool that clients wait for
+  static ServedPool open(
+      ServerOptions options,
+      Optional<PoolRevertGuard.RecordDirectories> records,
+      PoolHolderStore.HolderListener holders)
       throws IOException {
     options.check();
     var first = new PoolBootstrapper(options);
     if (first.isNeeded()) {
       ListenAddressCheck.require(options);
-      return serve(options, first.create(), true, holders);
+      return serve(options, first.create(), true, records, holders);
     }
     // Replaying the mapping log may need space, and the socket needs an inode. The pool is closed
     // between attempts, so that commands can work on it.
     var retries = new RetryWindow(Duration.ofDays(1), Duration.ofSeconds(5));
     while (true) {
       try {
-        return serve(options, openExisting(options), false, holders);
+        return serve(options, openExisting(options), false, records, holders);
       } catch (StorageException.OutOfSpace full) {
         LOG.log(Level.WARNING, "no volume is served until there is space: {0}", full.getMessage());
         if (!retries.awaitNextAttempt()) {
@@ -136,8 +150,10 @@ public final class ServedPool implements Closeable {
       ServerOptions options,
       ThinVolumeManager volumes,
       boolean isNew,
+      Optional<PoolRevertGuard.RecordDirectories> records,
       PoolHolderStore.HolderListener holders)
       throws IOException {
+    Optional<PoolRevertGuard> guard = Optional.empty();
     try {
       // After opening, because a busy pool is the more useful error.
       ListenAddressCheck.requireSocket(options);
@@ -146,8 +162,12 @@ public final class ServedPool implements Closeable {
             .requireOwnedByCaller(); // control of the token or the configuration is control of this
         // process
       }
-      return new ServedPool(options, volumes, isNew, holders);
+      if (records.isPresent()) {
+        guard = Optional.of(PoolRevertGuard.open(volumes, records.get()));
+      }
+      return new ServedPool(options, volumes, isNew, guard, holders);
     } catch (IOException | RuntimeException e) {
+      guard.ifPresent(PoolRevertGuard::close);
       LumeoServer.close(volumes, e);
       throw e;
     }
@@ -454,6 +474,7 @@ public final class ServedPool implements Closeable {
     formerDirectories.add(directory());
     hasOutdatedCopy = Files.exists(options.files().metadata());
     options = moved;
+    revertGuard.ifPresent(PoolRevertGuard::wake);
     if (tls != null) {
       tls.moveTo(NbdServerDirectory.in(move.target()));
     }
@@ -492,7 +513,8 @@ public final class ServedPool implements Closeable {
     closing = true;
     failWaitingWrites();
     try (volumes;
-        reclaimer) {
+        reclaimer;
+        var _ = revertGuard.orElse(null)) {
       nbd.closeForRestart();
     }
   }

@@ -16,7 +16,9 @@ import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.host.HostDaemon;
+import io.lumeo.nbd.ExportBindings;
 import io.lumeo.server.cluster.AsyncLogWriter;
+import io.lumeo.server.generation.PoolRevertGuard;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.PoolLocationRecord;
 import io.lumeo.service.client.RunningServerInfo;
@@ -171,7 +173,8 @@ final class UpCommand implements Callable<Integer> {
             : new ConfigurationMonitor(
                 new PoolDirectoryConfig(directory).file(), true, environment, supervisor);
     try (var log = ServerLog.begin(verbose ? null : directory);
-        var server = LumeoServer.start(options(), agent, supervisor)) {
+        var server =
+            LumeoServer.start(options(), Optional.of(recordsOf(location)), agent, supervisor)) {
       location.store();
       replacement.ifPresent(warning -> output.write("warning: " + warning));
       supervisor.supervise("log", log::check).awaitFirstRun();
@@ -203,6 +206,7 @@ final class UpCommand implements Callable<Integer> {
             settings.pool().isPresent()
                 ? LumeoServer.start(
                     configuredOptions(settings.pool().get(), settings.names(), rest),
+                    location.map(UpCommand::recordsOf),
                     monitor,
                     supervisor)
                 : LumeoServer.start(read.state(), rest, monitor, supervisor)) {
@@ -212,6 +216,11 @@ final class UpCommand implements Callable<Integer> {
           server, monitor, StartupBanner.addresses(server, settings.names()), supervisor, output);
     }
     output.write("stopped");
+  }
+
+  private static PoolRevertGuard.RecordDirectories recordsOf(PoolLocationRecord location) {
+    return new PoolRevertGuard.RecordDirectories(
+        ExportBindings.SHARED_MEMORY, location.recordDirectory());
   }
 
   private void serveUntilStopped(

@@ -580,7 +580,11 @@ class ClusterBackupTest {
       throws IOException {
     try (var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       var read = new DatanodeRequest.Read(pid, 1, DatanodeRequest.CLOSED, 0, 1);
-      return admin.call(address, read, Duration.ofMinutes(1)).bytes().get(ValueLayout.JAVA_BYTE, 0);
+      return admin
+          .call(address, read, Duration.ofMinutes(1))
+          .bytes()
+          .segment()
+          .get(ValueLayout.JAVA_BYTE, 0);
     }
   }
 

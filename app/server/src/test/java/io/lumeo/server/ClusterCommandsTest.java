@@ -275,6 +275,7 @@ class ClusterCommandsTest {
         .contains("1 extent of frail will be permanently lost");
 
     assertThat(cluster.read("frail", 0)).isZero();
+    assertThat(cluster.lumeo("volume list")).containsPattern("frail .* salvaged");
     cluster.nodes().start("datanode-4");
     cluster.nodes().awaitReady();
   }

@@ -58,6 +58,7 @@ class HostileDirectoryIT {
           entry("pool.data", List.of(UP, LIST, CHANGE, REPAIR, "pool create --dir DIR")),
           entry("pool.catalog", List.of(UP, UP + " --read-only", LIST, CHANGE, REPAIR)),
           entry("pool.catalog.checksums", List.of(UP, UP + " --read-only", LIST, CHANGE)),
+          entry("pool.catalog.generations", List.of(UP)),
           entry("server.json", List.of(UP, LIST, CHANGE, CHECK, DUMP, REPAIR, MOUNT)),
           entry("token", List.of(UP)),
           entry("lumeo.log", List.of(UP)),

@@ -10,6 +10,7 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What the commands say about a backup or snapshot that is known to be unreliable.
+@Slow // runs qemu-img
 class KnownDamageCommandsTest {
   @TempDir Path directory;
 
@@ -118,6 +120,21 @@ class KnownDamageCommandsTest {
     assertThat(succeed("volume list")).containsPattern("(?m)^rest .* salvaged,damaged");
     succeed("volume set rest --remove-tag " + VolumeTags.SALVAGED);
     assertThat(succeed("volume list")).doesNotContain("salvaged,damaged");
+  }
+
+  @Test
+  void salvageMarkFollowsTheDataOfAVolume() {
+    succeed("snapshot create photos@intact");
+    succeed("volume set photos --add-tag " + VolumeTags.SALVAGED);
+    succeed("snapshot create photos@holey");
+    succeed("backup create photos@holey DIR/repository");
+    assertThat(run("backup restore DIR/repository photos@holey DIR/other").output())
+        .contains("was salvaged", "--salvage");
+
+    succeed("snapshot rollback photos@intact --yes --no-safety");
+    assertThat(succeed("volume list")).doesNotContain("salvaged,damaged");
+    succeed("snapshot rollback photos@holey --yes --no-safety");
+    assertThat(succeed("volume list")).contains("salvaged,damaged");
   }
 
   @Test

@@ -51,7 +51,6 @@ import java.net.ServerSocket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
@@ -851,14 +850,13 @@ class LumeoServerTest extends LumeoServerTestBase {
         .hasMessageContaining("longer than 107 bytes; choose a shorter one with --socket");
   }
 
-  /// With a timeout of 0 the write would wait forever.
   @Test
   void aWriteThatWaitsForSpaceDoesNotKeepItFromStopping() throws Exception {
     var files = PoolFiles.in(directory);
-    var patient = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO);
     try (var volumes =
         ThinVolumeManager.create(
-            files, new ThinVolumeManager.FormatOptions(64 << 10, 4 << 20, 0, patient))) {
+            files,
+            new ThinVolumeManager.FormatOptions(64 << 10, 4 << 20, 0, PoolOptions.DEFAULT))) {
       volumes.createVolume("vol0", 8 << 20, Set.of(), null, null);
     }
     var server = start();

@@ -60,6 +60,7 @@ class ReleasedDataTest {
 
   @ParameterizedTest
   @MethodSource("releases")
+  @Slow // runs qemu-img
   void poolAndItsStateOpenWhole(String release) throws IOException {
     unpack(release, "./pool", "./replica", "./state.zip");
 
@@ -81,6 +82,7 @@ class ReleasedDataTest {
 
   @ParameterizedTest
   @MethodSource("releases")
+  @Slow // runs qemu-img
   void clusterAndBackupsOpenWhole(String release) throws IOException {
     unpack(release);
     var layout = LocalCluster.open(new ClusterAdminDirectory(root.resolve("cluster")));

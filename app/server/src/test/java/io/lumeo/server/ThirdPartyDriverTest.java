@@ -13,6 +13,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.HostConnector;
 import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -185,6 +186,22 @@ class ThirdPartyDriverTest {
 
     lumeo("volume delete rack:lower/secret");
     assertThat(run("doctor rack -o json").output()).doesNotContain("volume-without-key");
+  }
+
+  @Test
+  void rottenCopyDoesNotBecomeAVolume() throws IOException {
+    lumeo("snapshot create rack:books@empty");
+    rack().without(StorageCapability.REPAIR_DATA).overwrite(books(), new VolumeRange(0, MIB));
+    lumeo("snapshot create rack:books@monday");
+    lumeo("snapshot copy rack:books@monday rack:lower --as far");
+    lumeo("snapshot copy rack:lower/far DIR/backup"); // records its checksums
+    lumeo("volume clone rack:lower/far intact");
+
+    rack().corruptShared(rack().contents().volume("lower/far").orElseThrow().uuid(), 0);
+
+    var restore = run("snapshot restore rack:lower/far --to rotten");
+    assertThat(restore.output()).contains("damaged");
+    assertThat(restore.exitCode()).isEqualTo(14);
   }
 
   @Test

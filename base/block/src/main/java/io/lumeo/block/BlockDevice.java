@@ -65,6 +65,15 @@ public interface BlockDevice extends Closeable {
   /// @throws IOException if the range is outside the device or cannot be written
   void write(long offset, MemorySegment source) throws IOException;
 
+  /// Like [#write], but past the page cache, which saves a copy and leaves nothing to write back.
+  /// It waits for the disk, so it suits large writes. They still need a [#flush].
+  ///
+  /// @return false, with no effect, if the device or the alignment does not allow that
+  /// @throws IOException under the same conditions as [#write]
+  default boolean tryWriteUncached(long offset, MemorySegment source) throws IOException {
+    return false;
+  }
+
   /// Like [#write], but the data is durable on return (FUA in NBD and the kernel). Other writes
   /// need not become durable.
   ///
@@ -78,6 +87,10 @@ public interface BlockDevice extends Closeable {
   ///
   /// @throws IOException if the flush fails; those changes may then be lost
   void flush() throws IOException;
+
+  /// Starts to send earlier writes to the disk, without waiting, so that other work overlaps with
+  /// them. This is a hint: errors are left to the [#flush].
+  default void startWriteback() {}
 
   /// Declares that the content of the range is no longer needed. Later reads return zeroes or the
   /// old data, as documented by each device. Use [#writeZeroes] to guarantee zeroes.

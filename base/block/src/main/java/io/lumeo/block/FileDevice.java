@@ -90,6 +90,9 @@ public final class FileDevice implements BlockDevice {
   private volatile boolean supportsDsync = true;
   private volatile boolean supportsDirect = true;
 
+  /// Null until the first [#tryWriteUncached].
+  private volatile @Nullable Boolean mixesDirectWrites;
+
   private FileDevice(
       NativeFileHandle descriptor, boolean readOnly, boolean regular, long sizeBytes) {
     this.descriptor = descriptor;
@@ -386,6 +389,31 @@ public final class FileDevice implements BlockDevice {
     write(Objects.requireNonNullElse(directHandle(), descriptor), offset, pages);
   }
 
+  /// Writes whole pages of an aligned native buffer to a regular file. That is coherent with
+  /// buffered writes: ext4 and XFS exclude those until a synchronous direct write has returned.
+  @Override
+  public boolean tryWriteUncached(long offset, MemorySegment source) throws IOException {
+    checkWritable();
+    checkRange(offset, source.byteSize());
+    boolean isAligned =
+        source.isNative()
+            && (source.address() | offset | source.byteSize()) % DEVICE_ALIGNMENT_BYTES == 0;
+    if (!isAligned || !mixesDirectWrites()) {
+      return false;
+    }
+    writeDirect(offset, source);
+    return true;
+  }
+
+  private boolean mixesDirectWrites() throws IOException {
+    var known = mixesDirectWrites;
+    if (known == null) {
+      known = regular && supportsDirectWrites();
+      mixesDirectWrites = known;
+    }
+    return known;
+  }
+
   boolean isRegular() {
     return regular;
   }
@@ -540,6 +568,11 @@ public final class FileDevice implements BlockDevice {
     } finally {
       flushLock.unlock();
     }
+  }
+
+  @Override
+  public void startWriteback() {
+    var _ = descriptor.startWriteback(false);
   }
 
   /// Flushes its whole file system. Unlike [#flush], this also reports a failed writeback that a

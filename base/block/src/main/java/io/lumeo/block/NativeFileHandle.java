@@ -257,9 +257,9 @@ class NativeFileHandle {
     }
   }
 
-  int startWriteback() {
+  int startWriteback(boolean awaitsRunning) {
     try {
-      return begin() ? LinuxSyscalls.startWriteback(fd) : -Errno.EBADF;
+      return begin() ? LinuxSyscalls.startWriteback(fd, awaitsRunning) : -Errno.EBADF;
     } finally {
       end();
     }

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
 
-/// The CRC32C of each 4 KiB page, with which pools and datanodes verify their data. Only whole
+/// The checksum of each 4 KiB page, with which pools and datanodes verify their data. Only whole
 /// pages can be verified, so this also widens unaligned reads and writes.
 public final class PageChecksums {
   public static final int PAGE_BYTES = 4096;
@@ -23,13 +23,12 @@ public final class PageChecksums {
   /// Returns the checksum of each page.
   ///
   /// @param pages a whole number of pages
-  public static int[] of(MemorySegment pages) {
+  public static int[] of(MemorySegment pages, Checksum crc) {
     var checksums = new int[Math.toIntExact(pages.byteSize() / PAGE_BYTES)];
     var buffer =
         pages.heapBase().filter(array -> !(array instanceof byte[])).isPresent()
             ? ByteBuffer.wrap(pages.toArray(ValueLayout.JAVA_BYTE)) // it has no view as a buffer
             : pages.asByteBuffer();
-    var crc = new CRC32C();
     for (int page = 0; page < checksums.length; page++) {
       crc.reset();
       crc.update(buffer.limit((page + 1) * PAGE_BYTES));

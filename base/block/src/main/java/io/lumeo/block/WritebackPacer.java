@@ -37,7 +37,7 @@ public final class WritebackPacer {
 
   private void startWriteback() throws IOException {
     var handle = new NativeFileHandle(file, LinuxSyscalls.O_RDONLY);
-    int errno = -handle.startWriteback();
+    int errno = -handle.startWriteback(true);
     handle.close();
     // Some sandboxes lack the call. The final fsync then writes everything.
     if (errno != 0 && errno != Errno.ENOSYS) {

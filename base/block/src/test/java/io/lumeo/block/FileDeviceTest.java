@@ -14,9 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -249,6 +251,38 @@ class FileDeviceTest extends BlockDeviceContract {
       }
     }
     return seen;
+  }
+
+  /// The kernel may keep both halves in one folio of the page cache.
+  @Test
+  void uncachedWritesAreCoherentWithCachedIoBesideThem(
+      @TempDir(factory = TempDirFactory.Standard.class) Path scratch) throws Exception {
+    int half = 64 << 10;
+    try (var file = FileDevice.create(scratch.resolve("mixed"), 2 * half);
+        var threads = Executors.newFixedThreadPool(2)) {
+      var writers = new ArrayList<Callable<Void>>();
+      for (int offset : List.of(0, half)) {
+        writers.add(() -> {
+          var written = Arena.ofAuto().allocate(half, 4096);
+          var found = Arena.ofAuto().allocate(2 * half);
+          for (int round = 1; round <= 100; round++) {
+            written.fill((byte) round);
+            if (offset == 0 || !file.tryWriteUncached(offset, written)) {
+              file.write(offset, written);
+            }
+            file.read(0, found);
+            assertThat(found.asSlice(offset, half).mismatch(written)).isEqualTo(-1);
+          }
+          return null;
+        });
+      }
+
+      for (var writer : threads.invokeAll(writers)) {
+        writer.get();
+      }
+      file.flush();
+      assertThat(file.tryWriteUncached(0, MemorySegment.ofArray(new byte[4096]))).isFalse();
+    }
   }
 
   @Test

@@ -84,6 +84,7 @@ public final class CommandAllowlist {
     types.put("MOUNT_SCRIPT", Pattern.quote(MountSandbox.MOUNT_SCRIPT));
     types.put("RANGE_SCRIPT", Pattern.quote(MountSandbox.RANGE_SCRIPT));
     types.put("FREEZE_SCRIPT", Pattern.quote(FileSystemFreeze.SCRIPT));
+    types.put("TIMES_SCRIPT", Pattern.quote(ThinDeviceTimes.SCRIPT));
     types.put("MODE", "r[ow]");
     types.put("ATTACHED", INSPECTION_DIRECTORY + "/" + PLAN + "-volume");
     types.put("NBD_FILE", INSPECTION_DIRECTORY + "/" + PLAN + "-volume/" + PLAN + "-volume");
@@ -146,6 +147,7 @@ public final class CommandAllowlist {
       thin_ls -m --no-headers -o DEV,EXCLUSIVE_BYTES {DEVICE}
       thin_delta -m --thin1 {NUMBER} --thin2 {NUMBER} {DEVICE}
       thin_dump --metadata-snap {DEVICE}
+      sh -c {TIMES_SCRIPT} sh {NUMBER} {DEVICE}
       thin_dump --repair -o {BACKUP} {DEVICE}
       findmnt --json --bytes --list --types {FILESYSTEMS} --output TARGET,SOURCE,MAJ:MIN,FSTYPE,OPTIONS,USED,AVAIL
       blkid -p -o export -- {DEVICE}+

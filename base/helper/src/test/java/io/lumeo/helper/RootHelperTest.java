@@ -231,6 +231,13 @@ class RootHelperTest {
   }
 
   @Test
+  void readsTheTimesOnlyOfAThinDevice() {
+    assertThat(CommandAllowlist.allows(ThinDeviceTimes.command(7, "/dev/mapper/vg-pool_tmeta")))
+        .isTrue();
+    assertThat(CommandAllowlist.allows(ThinDeviceTimes.command(7, "/tmp/metadata"))).isFalse();
+  }
+
+  @Test
   void allowsOnlyMetadataSnapshotMessagesToPools() {
     var freezing =
         List.of("dmsetup", "message", "vg0-my--pool-tpool", "0", "reserve_metadata_snap");

@@ -1,7 +1,6 @@
 package io.lumeo.fuse;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.FuseDevice;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.commands.HostCommand;
@@ -21,11 +20,13 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// A FUSE mount of the cluster's files for the current user. It supports random reads and
 /// sequential writes; a file is stored atomically when it is closed. Requests wait while the
-/// cluster is unavailable, until the mount is closed.
+/// cluster is unavailable, until the mount is closed or their caller is killed.
 ///
 /// One thread opens, serves and closes the mount; any thread may call [#stop].
 public final class FuseMount implements Closeable {
@@ -34,6 +35,8 @@ public final class FuseMount implements Closeable {
   /// The largest write plus its headers.
   private static final int REQUEST_BYTES = FuseReplyEncoder.MAX_WRITE_BYTES + 4096;
 
+  private static final long KILL_CHECK_MILLIS = 500;
+
   private static final String OPTIONS =
       "fsname=lumeo,subtype=lumeo,nosuid,nodev,default_permissions";
 
@@ -41,6 +44,7 @@ public final class FuseMount implements Closeable {
   private final Path directory;
   private final FuseDevice device;
   private final FuseRequestHandler session;
+  private final PendingRequestTracker pending;
 
   /// The kernel sends at most one request per calling thread, plus a dozen.
   private final ExecutorService requests = threads("fuse-request-");
@@ -66,6 +70,7 @@ public final class FuseMount implements Closeable {
     session =
         new FuseRequestHandler(
             files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
+    pending = new PendingRequestTracker(session, processes, this::send);
     session.loadRoot();
     files.waitThroughOutages(warnings);
     device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
@@ -90,11 +95,18 @@ public final class FuseMount implements Closeable {
 
   /// Serves kernel requests until the directory is unmounted or [#stop] is called.
   public void serve() throws IOException {
-    try (var arena = Arena.ofConfined()) {
+    try (var arena = Arena.ofConfined();
+        var timer = Executors.newSingleThreadScheduledExecutor(named("fuse-timer-"))) {
+      var _ =
+          timer.scheduleWithFixedDelay(
+              pending::releaseKilledCallers,
+              KILL_CHECK_MILLIS,
+              KILL_CHECK_MILLIS,
+              TimeUnit.MILLISECONDS);
       var buffer = arena.allocate(REQUEST_BYTES);
       for (int count; (count = device.read(buffer)) > 0; ) {
         var request = FuseRequest.parse(buffer.asSlice(0, count).toArray(ValueLayout.JAVA_BYTE));
-        requests.execute(() -> reply(request));
+        requests.execute(() -> pending.process(request));
       }
     }
     synchronized (this) {
@@ -148,16 +160,6 @@ public final class FuseMount implements Closeable {
     }
   }
 
-  /// Always replies, even after a bug, because the calling program would otherwise hang.
-  private void reply(FuseRequest request) {
-    var reply = FuseReplyEncoder.encode(request, Errno.EIO, FuseReplyEncoder.EMPTY);
-    try {
-      reply = session.process(request);
-    } finally {
-      send(reply);
-    }
-  }
-
   private void send(byte[] reply) {
     if (reply.length > 0) {
       try (var arena = Arena.ofConfined()) {
@@ -189,6 +191,10 @@ public final class FuseMount implements Closeable {
   }
 
   private static ExecutorService threads(String name) {
-    return Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name(name, 1).factory());
+    return Executors.newCachedThreadPool(named(name));
+  }
+
+  private static ThreadFactory named(String name) {
+    return Thread.ofPlatform().daemon().name(name, 1).factory();
   }
 }

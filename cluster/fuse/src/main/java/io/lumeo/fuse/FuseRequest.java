@@ -12,6 +12,8 @@ import java.nio.charset.CharacterCodingException;
 ///
 /// @param thread the calling thread, or 0 if it is in another PID namespace
 record FuseRequest(FuseOpcode opcode, long unique, long node, int thread, ByteBuffer body) {
+  private static final int HEADER_BYTES = 40;
+
   static FuseRequest parse(byte[] bytes) {
     var in = ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
     var _ = in.getInt(); // the length
@@ -22,6 +24,11 @@ record FuseRequest(FuseOpcode opcode, long unique, long node, int thread, ByteBu
     int thread = in.getInt();
     var _ = in.getInt(); // extensions: none negotiated
     return new FuseRequest(opcode, unique, node, thread, in);
+  }
+
+  /// Returns the body from its start. Unlike the other methods, any thread may call it.
+  ByteBuffer arguments() {
+    return body.slice(HEADER_BYTES, body.limit() - HEADER_BYTES).order(ByteOrder.nativeOrder());
   }
 
   int u32() {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,7 +32,13 @@ final class FuseRequestHandler {
   /// About 30,000 years, the maximum that [InodeAttributes] can parse.
   private static final long MAX_SECONDS = 999_999_999_998L;
 
+  private static final Set<FuseOpcode> READING =
+      Set.of(FuseOpcode.LOOKUP, FuseOpcode.GETATTR, FuseOpcode.READ, FuseOpcode.READDIR);
+  private static final Set<FuseOpcode> WRITING =
+      Set.of(FuseOpcode.WRITE, FuseOpcode.FLUSH, FuseOpcode.FSYNC);
+
   private final FuseDirectoryTree tree;
+  private final Executor threads;
   private final FuseReadAheadCache downloads;
   private final ProcessInspector processes;
   private final FuseReplyEncoder replies;
@@ -55,6 +62,7 @@ final class FuseRequestHandler {
         new FuseDirectoryTree(
             files, prefix, new FuseStreamingUploader(files, threads), clock, openFiles::values);
     this.downloads = new FuseReadAheadCache(files);
+    this.threads = threads;
     this.processes = processes;
     this.replies = replies;
     this.warnings = warnings;
@@ -76,6 +84,29 @@ final class FuseRequestHandler {
         warn(request.node(), error.getMessage());
       }
       return FuseReplyEncoder.encode(request, error.errno(), FuseReplyEncoder.EMPTY);
+    }
+  }
+
+  /// Whether a request may be answered before it has finished. A change of a name or an attribute
+  /// may not: the kernel would unlock it, and the late change could undo a newer one.
+  static boolean mayAbandon(FuseRequest request) {
+    return READING.contains(request.opcode())
+        || WRITING.contains(request.opcode())
+        || (request.opcode() == FuseOpcode.OPEN && (request.arguments().getInt() & O_TRUNC) == 0);
+  }
+
+  /// Discards the data of a writer whose request is abandoned, unless it is being committed. Does
+  /// not block.
+  void abandon(FuseRequest request) {
+    var open =
+        WRITING.contains(request.opcode()) ? openFiles.get(request.arguments().getLong()) : null;
+    if (open != null) {
+      open.fail(Errno.EIO);
+      threads.execute(() -> {
+        if (open.node.abandon(open, new FuseException(Errno.EIO))) {
+          warn(open.node.id, OpenFileHandle.WRITER_KILLED);
+        }
+      });
     }
   }
 

@@ -11,6 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// The kernel sends the same `FLUSH` for every `close`, and `RELEASE` arrives too late to report an
 /// error. Each `close` therefore uses [ProcessInspector] to determine whether it is the last.
 final class OpenFileHandle {
+  static final String WRITER_KILLED =
+      "the process writing the file was killed; uncommitted data was discarded";
+
   final FileInode node;
 
   private final ProcessInspector processes;
@@ -36,9 +39,7 @@ final class OpenFileHandle {
       return;
     }
     if (processes.isKilled(thread)) {
-      var error =
-          new FuseException(
-              Errno.EIO, "the process writing the file was killed; uncommitted data was discarded");
+      var error = new FuseException(Errno.EIO, WRITER_KILLED);
       if (node.abandon(this, error)) {
         throw error;
       }

@@ -10,6 +10,9 @@ interface ProcessInspector {
   /// Whether the thread is exiting because of a signal.
   boolean isKilled(int thread);
 
+  /// Whether the thread will exit because of a signal as soon as its system call returns.
+  boolean hasFatalSignal(int thread);
+
   /// Whether one of these, or a descendant, has the file with this inode number open for writing.
   boolean mayStillWrite(Set<Integer> processes, long inode);
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +26,7 @@ final class ProcfsInspector implements ProcessInspector {
   private static final int ACCESS_MODE = 3;
   private static final int O_CLOEXEC = 0x8_0000;
   private static final int SIGNAL_BITS = 0x7f;
+  private static final int SIGKILL = 9;
 
   /// A process that closes a file in `execve` holds a lock that parts of `/proc` wait for, while it
   /// waits for the mount.
@@ -53,6 +55,14 @@ final class ProcfsInspector implements ProcessInspector {
     var stat = read(procDirectory(thread).resolve("stat")).strip();
     return !stat.isEmpty()
         && (Long.parseLong(stat.substring(stat.lastIndexOf(' ') + 1)) & SIGNAL_BITS) != 0;
+  }
+
+  /// The kernel turns a fatal signal into a pending `SIGKILL` for each thread.
+  @Override
+  public boolean hasFatalSignal(int thread) {
+    return field(read(procDirectory(thread).resolve("status")), "SigPnd")
+        .filter(mask -> new BigInteger(mask, 16).testBit(SIGKILL - 1))
+        .isPresent();
   }
 
   @Override

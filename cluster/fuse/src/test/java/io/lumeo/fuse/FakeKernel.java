@@ -57,6 +57,11 @@ final class FakeKernel implements ProcessInspector, AutoCloseable {
   }
 
   @Override
+  public boolean hasFatalSignal(int thread) {
+    return killed;
+  }
+
+  @Override
   public boolean mayStillWrite(Set<Integer> processes, long inode) {
     return stillOpen;
   }

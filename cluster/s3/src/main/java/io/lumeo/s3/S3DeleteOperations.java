@@ -36,10 +36,11 @@ final class S3DeleteOperations {
   /// For all requests together. The masters commit concurrent changes in one batch.
   private static final int CONCURRENT_KEYS = 100;
 
+  private static final ExecutorService THREADS = newThreadPool();
+
   private final VersionedFileStore files;
   private final BucketManager buckets;
   private final ObjectVersionResolver versions;
-  private final ExecutorService threads = newThreadPool();
 
   /// An object or version to delete.
   ///
@@ -145,7 +146,7 @@ final class S3DeleteOperations {
     }
     try {
       var entries = new ArrayList<XmlBuilder>();
-      for (var task : threads.invokeAll(tasks)) {
+      for (var task : THREADS.invokeAll(tasks)) {
         entries.addAll(task.get());
       }
       return entries;

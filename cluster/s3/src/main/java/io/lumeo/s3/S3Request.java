@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// An S3 HTTP request before authentication.
@@ -22,6 +23,7 @@ public record S3Request(
     Map<String, String> query,
     Map<String, String> headers,
     InputStream body) {
+  private static final Pattern PORT = Pattern.compile("\\.?(:\\d*)?$");
 
   /// Creates a request from the raw path and query.
   ///
@@ -62,8 +64,11 @@ public record S3Request(
   ///
   /// @param domain in lower case; null if virtual-hosted addressing is off
   S3Request toPathStyle(@Nullable String domain) throws S3Exception {
-    var host = header("host").orElse("").toLowerCase(Locale.ROOT).replaceFirst("\\.?(:\\d*)?$", "");
-    if (domain == null || !host.endsWith("." + domain)) {
+    if (domain == null) {
+      return this;
+    }
+    var host = PORT.matcher(header("host").orElse("").toLowerCase(Locale.ROOT)).replaceFirst("");
+    if (!host.endsWith("." + domain)) {
       return this;
     }
     var bucket = host.substring(0, host.length() - domain.length() - 1);

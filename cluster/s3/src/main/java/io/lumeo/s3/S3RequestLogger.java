@@ -6,11 +6,14 @@ import io.lumeo.s3.auth.AccessKey;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the log entry of one S3 request as it is processed. Only the operation and the version
 /// are taken from the query, because a presigned URL is a credential.
 final class S3RequestLogger {
+  private static final Pattern BUCKET_TARGET = Pattern.compile("[^/]+/?");
+
   /// Longer than any valid path.
   private static final int MAX_CHARACTERS = 1100;
 
@@ -39,7 +42,8 @@ final class S3RequestLogger {
     request
         .header(ObjectVersionResolver.COPY_SOURCE)
         .ifPresent(it -> details.put("source", truncate(it)));
-    if (AUDITED_BUCKET_METHODS.contains(request.method()) && target.matches("[^/]+/?")) {
+    if (AUDITED_BUCKET_METHODS.contains(request.method())
+        && BUCKET_TARGET.matcher(target).matches()) {
       kind = Kind.AUDIT;
     }
   }

@@ -1,5 +1,6 @@
 package io.lumeo.s3;
 
+import io.lumeo.cluster.files.Md5VerifyingBody;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AwsSignatureV4;
 import io.lumeo.s3.auth.ChunkSignatureVerifier;
@@ -14,16 +15,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Decodes and verifies a request body. The stream reaches its end only if the length, signatures,
 /// `Content-MD5` and checksum all match. Otherwise it throws, so that nothing is stored. Not
 /// thread-safe.
-public final class VerifyingPayloadStream extends BulkInputStream {
+public final class VerifyingPayloadStream extends BulkInputStream implements Md5VerifyingBody {
   /// The maximum size of a single PUT or of a part.
   static final long MAX_BYTES = 5L << 30;
 
   private static final String TRAILER = "x-amz-trailer";
+  private static final Pattern SHA256_HEX = Pattern.compile("\\p{XDigit}{64}");
+  private static final Pattern LENGTH = Pattern.compile("\\d{1,18}");
+  private static final Pattern MD5_BASE64 = Pattern.compile("[A-Za-z0-9+/]{22}==");
 
   private final S3Request request;
   private final InputStream decoded;
@@ -37,6 +43,7 @@ public final class VerifyingPayloadStream extends BulkInputStream {
 
   private @Nullable ChecksumAlgorithm algorithm;
   private Consumer<ChecksumAlgorithm.ChecksumValue> onChecksum = _ -> {};
+  private @Nullable Supplier<byte[]> sharedMd5;
   private long bytesRead;
   private boolean verified;
 
@@ -48,7 +55,7 @@ public final class VerifyingPayloadStream extends BulkInputStream {
     this.request = request;
     var mode =
         request.header(AwsSignatureV4.CONTENT_SHA256).orElse(AwsSignatureV4.UNSIGNED_PAYLOAD);
-    signedSha256 = mode.matches("\\p{XDigit}{64}") ? HexFormat.of().parseHex(mode) : null;
+    signedSha256 = SHA256_HEX.matcher(mode).matches() ? HexFormat.of().parseHex(mode) : null;
     decoded = signedSha256 == null ? decode(request.body(), mode, chain) : request.body();
     lengthBytes =
         length(
@@ -104,6 +111,13 @@ public final class VerifyingPayloadStream extends BulkInputStream {
   }
 
   @Override
+  public void useMd5(Supplier<byte[]> shared) {
+    if (digests.remove(ChecksumAlgorithm.MD5) != null) {
+      sharedMd5 = shared;
+    }
+  }
+
+  @Override
   int readSome(byte[] bytes, int from, int maxBytes) throws IOException {
     if (verified) {
       return -1;
@@ -127,6 +141,9 @@ public final class VerifyingPayloadStream extends BulkInputStream {
     }
     var computed = new EnumMap<ChecksumAlgorithm, byte[]>(ChecksumAlgorithm.class);
     digests.forEach((kind, digest) -> computed.put(kind, digest.digest()));
+    if (sharedMd5 != null) {
+      computed.put(ChecksumAlgorithm.MD5, sharedMd5.get());
+    }
     if (signedSha256 != null
         && !MessageDigest.isEqual(signedSha256, computed.get(ChecksumAlgorithm.SHA256))) {
       throw Code.CONTENT_SHA256_MISMATCH.exception(
@@ -192,7 +209,7 @@ public final class VerifyingPayloadStream extends BulkInputStream {
     if (text == null) {
       return -1;
     }
-    if (!text.matches("\\d{1,18}")) {
+    if (!LENGTH.matcher(text).matches()) {
       throw Code.INVALID_ARGUMENT.exception(header + " must be a number of bytes");
     }
     checkSize(Long.parseLong(text));
@@ -208,7 +225,7 @@ public final class VerifyingPayloadStream extends BulkInputStream {
 
   private static byte @Nullable [] md5(S3Request request) throws S3Exception {
     var text = request.header("content-md5").orElse(null);
-    if (text != null && !text.matches("[A-Za-z0-9+/]{22}==")) {
+    if (text != null && !MD5_BASE64.matcher(text).matches()) {
       throw Code.INVALID_DIGEST.exception("Content-MD5 must be 16 bytes in Base64");
     }
     return text == null ? null : Base64.getDecoder().decode(text);

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// @param written the results of [CephStateReader#writtenBytes] by namespace uuid; empty in an
 ///   outline
 /// @param times the results of [CephStateReader#snapshotTimes] by namespace uuid
+/// @param headerTags the results of [RbdKeyDetector#tags] by namespace uuid
 record CephInventory(
     Instant takenAt,
     OsdMap map,
@@ -50,7 +51,8 @@ record CephInventory(
     List<String> warnings,
     Map<String, RbdDeviceMapping> mappings,
     Map<String, Map<String, Long>> written,
-    Map<String, Map<String, Instant>> times) {
+    Map<String, Map<String, Instant>> times,
+    Map<String, Map<String, Set<String>>> headerTags) {
   /// BlueStore's allocation unit; space is not allocated in full objects.
   private static final long UNIT_BYTES = 4096;
 
@@ -59,6 +61,7 @@ record CephInventory(
       CephClient client,
       CephStateReader reader,
       RbdImageLocationCache locations,
+      RbdKeyDetector keys,
       Instant now,
       OsdMap map,
       CephClusterStats stats,
@@ -74,6 +77,7 @@ record CephInventory(
             new ArrayList<>(),
             RbdDeviceMapping.read(client, map.fsid()),
             new HashMap<>(),
+            new HashMap<>(),
             new HashMap<>());
     for (var namespace : reader.namespaces(map, scan.warnings::add)) {
       if (namespace.name().isEmpty()) {
@@ -84,6 +88,7 @@ record CephInventory(
       var listing = locations.list(map, namespace);
       scan.listings.add(listing);
       scan.times.put(namespace.uuid(), reader.snapshotTimes(listing));
+      scan.headerTags.put(namespace.uuid(), keys.tags(listing));
       if (withSizes && !listing.all().isEmpty()) {
         try {
           scan.written.put(
@@ -227,6 +232,8 @@ record CephInventory(
     var namespace = item.namespace();
     var mapping = RbdDeviceMapping.of(item, mappings).orElse(null);
     var tags = item.tags();
+    tags.addAll(
+        headerTags.getOrDefault(namespace.uuid(), Map.of()).getOrDefault(item.key(), Set.of()));
     var from = item.isSnapshot() ? namespace.spec(item.image().name()) : item.image().parent();
     var createdAt =
         VolumeTags.createdIn(tags)

@@ -94,13 +94,15 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
           List.of(
               new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
     }
-    builder.step(
-        builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
-        CephPlanStep.Action.ROLL_BACK,
-        volume,
-        snapshot.key(),
-        builder.client().rbd("snap", "rollback", "--no-progress", snapshot.spec()));
-
+    builder.rollBackInPlace(
+        change,
+        () ->
+            builder.step(
+                builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+                CephPlanStep.Action.ROLL_BACK,
+                volume,
+                snapshot.key(),
+                builder.client().rbd("snap", "rollback", "--no-progress", snapshot.spec())));
     builder.note(
         "Ceph rewrites the entire image, which is slow for large images; cloning is immediate");
 

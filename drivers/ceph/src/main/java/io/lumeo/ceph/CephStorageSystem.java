@@ -72,6 +72,7 @@ final class CephStorageSystem
   private final UnusedImageDetector unused;
   private final RbdDiffCalculator diffs;
   private final RbdDiffStreamCache streams;
+  private final RbdKeyDetector keys;
   private final RbdCloneInspector clones;
   private final PlanJournal<CephPlanStep> journal;
   private final RbdNamespaceLockManager locks;
@@ -103,6 +104,7 @@ final class CephStorageSystem
     this.unused = new UnusedImageDetector(reader);
     this.diffs = new RbdDiffCalculator(client);
     this.streams = new RbdDiffStreamCache(client);
+    this.keys = new RbdKeyDetector(client, streams, state.resolve("facts").resolve(name));
     this.clones = new RbdCloneInspector(client, reader, host);
     this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), CephPlanStep.class);
     var dir = state.resolve("locks").resolve(name);
@@ -160,7 +162,8 @@ final class CephStorageSystem
       poll = new CachedStats(now, map, reader.stats());
       lastPoll = poll;
     }
-    var scan = CephInventory.read(client, reader, locations, now, map, poll.stats(), withSizes);
+    var scan =
+        CephInventory.read(client, reader, locations, keys, now, map, poll.stats(), withSizes);
     lastScan = scan;
     return scan;
   }

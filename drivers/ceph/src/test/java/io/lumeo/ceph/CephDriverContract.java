@@ -4,6 +4,7 @@ import static io.lumeo.ceph.CephTestClient.MIB;
 import static io.lumeo.ceph.CephTestClient.SIZE;
 import static io.lumeo.ceph.CephTestClient.snapshotOf;
 import static io.lumeo.ceph.CephTestClient.tags;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,18 +14,21 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -109,6 +113,50 @@ abstract class CephDriverContract {
     assertThat(ceph.content("rbd/fickle").get(0)).isEqualTo((byte) 1);
     assertThat(ceph.content("rbd/fickle@safety").get(0)).isEqualTo((byte) 2);
     assertThat(ceph.paths("rbd")).doesNotContain("fickle@good");
+  }
+
+  @Test
+  void rollbackTakesTheSalvageMarkOfItsSnapshot() throws StorageException {
+    var image = ceph.create(pool, "holey");
+    var good = ceph.snapshot(image, "intact");
+    ceph.apply(new Change.SetTags(image, tags(VolumeTags.SALVAGED), tags()));
+
+    ceph.apply(new Change.RollBack(image, good, true, "marked"));
+    assertThat(ceph.volume("rbd/holey").tags()).doesNotContain(VolumeTags.SALVAGED);
+
+    var marked = ceph.system().basicInventory().snapshotsOf(image).getLast();
+    ceph.apply(new Change.RollBack(image, marked.uuid(), false, null));
+    assertThat(ceph.volume("rbd/holey").tags()).contains(VolumeTags.SALVAGED);
+  }
+
+  @Test
+  void imageWithoutKeyIsNotListedAsEncrypted() throws StorageException {
+    var encrypted = tags(VolumeTags.encrypted(LuksHeader.DEFAULT_BYTES));
+    var image = ceph.createFrom(new Change.CreateVolume(pool, "secret", SIZE, encrypted), pool);
+    writeHeader("rbd/secret", LuksHeader.placeholder());
+    assertThat(listedTags(image)).containsExactly("no key");
+
+    ceph.write("rbd/secret", 0, 4096, 7);
+    var plain = ceph.snapshot(image, "plain");
+    assertThat(listedTags(image)).containsExactly("no key");
+    assertThat(VolumeTags.ofContent(ceph.volume(plain).tags())).isEmpty();
+
+    writeHeader(
+        "rbd/secret",
+        LuksHeader.placeholder().put(168, new UUID(1, 2).toString().getBytes(US_ASCII)));
+    assertThat(listedTags(image)).containsExactly("encrypted");
+    assertThat(listedTags(plain)).containsExactly("no key");
+
+    ceph.apply(new Change.RollBack(image, plain, false, null));
+    assertThat(listedTags(image)).containsExactly("no key");
+  }
+
+  private List<String> listedTags(String uuid) throws StorageException {
+    return VolumeTags.forDisplay(ceph.volume(uuid).tags());
+  }
+
+  private void writeHeader(String spec, ByteBuffer sector) throws StorageException {
+    ceph.write(spec, 0, sector.capacity(), sector.array());
   }
 
   @Test

@@ -99,11 +99,16 @@ record CephTestClient(StorageSystem system, CephClient other) {
   void write(String spec, long offset, int lengthBytes, int value) throws StorageException {
     var data = new byte[value == 0 ? 0 : lengthBytes];
     Arrays.fill(data, (byte) value);
+    write(spec, offset, lengthBytes, data);
+  }
+
+  /// @param data empty to write zeroes
+  void write(String spec, long offset, int lengthBytes, byte[] data) throws StorageException {
     var diff =
         ByteBuffer.allocate(32 + data.length)
             .order(ByteOrder.LITTLE_ENDIAN)
             .put("rbd diff v1\n".getBytes(UTF_8));
-    diff.put((byte) (value == 0 ? 'z' : 'w'))
+    diff.put((byte) (data.length == 0 ? 'z' : 'w'))
         .putLong(offset)
         .putLong(lengthBytes)
         .put(data)

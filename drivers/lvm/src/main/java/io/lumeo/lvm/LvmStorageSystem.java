@@ -352,6 +352,24 @@ public final class LvmStorageSystem
     return withActivePool(snapshot, context -> thin.inherited(context, snapshot));
   }
 
+  /// Reads the times of the snapshot's mappings. It needs no mapping device, so the root helper can
+  /// run it.
+  @Override
+  public boolean wasWritten(String snapshot) throws StorageException {
+    var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
+    var context = context(snapshot, newId());
+    if (inactivePool(context, snapshot).isEmpty()) {
+      return thin.wasWritten(context, snapshot);
+    }
+    var volume = new MappingDeviceTracker.InactiveVolume(context.groupUuid(), snapshot);
+    activate(volume, true);
+    try {
+      return thin.wasWritten(context(snapshot, newId()), snapshot);
+    } finally {
+      activate(volume, false);
+    }
+  }
+
   @Override
   public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
       throws StorageException {

@@ -471,7 +471,9 @@ public final class SimulatedHost implements CommandRunner {
     }
     return switch (a.getFirst().replaceFirst("^/bin/", "")) {
       case "test" -> isThere(a) ? ok("") : failed(1, "");
-      case "pgrep", "pidof", "unshare", "sh", "partx", "rmdir" -> ok("");
+      case "pgrep", "pidof", "unshare", "partx", "rmdir" -> ok("");
+      // The times of a snapshot that has only inherited mappings; see ThinDeviceTimes.
+      case "sh" -> ok(String.join(" ", a).contains("--dev-id") ? "1 1 0\n" : "");
       case "touch" -> {
         files.put(a.getLast(), "");
         yield ok("");

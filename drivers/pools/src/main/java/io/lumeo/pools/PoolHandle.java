@@ -42,6 +42,9 @@ public class PoolHandle implements Closeable {
   /// reaches it. The plain name is refused. No volume name contains a slash.
   public static final String INCOMPLETE_EXPORT_PREFIX = "incomplete/";
 
+  /// Begins the NBD export names that commands use. Their writes do not wait for space.
+  public static final String COMMAND_EXPORT_PREFIX = "command/";
+
   /// More than any screen shows; each costs a metadata block read.
   private static final int MAX_PARTS = 4096;
 

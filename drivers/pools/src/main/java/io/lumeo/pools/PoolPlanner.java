@@ -443,15 +443,17 @@ final class PoolPlanner {
               "'%s' will keep the content that '%s' had before the rollback",
               safety, volume.name());
     }
-    builder.step(
-        builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
-        new PoolAction.RollBack(
-            state.uuid(volume),
-            volume.name(),
-            state.uuid(snapshot),
-            snapshot.name(),
-            pool.status().snapshotTime()));
-
+    builder.rollBackInPlace(
+        change,
+        () ->
+            builder.step(
+                builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+                new PoolAction.RollBack(
+                    state.uuid(volume),
+                    volume.name(),
+                    state.uuid(snapshot),
+                    snapshot.name(),
+                    pool.status().snapshotTime())));
     if (!change.keepSnapshot()) {
       new TrashPlanner<>(builder).delete(new Change.Delete(change.snapshot()));
     }

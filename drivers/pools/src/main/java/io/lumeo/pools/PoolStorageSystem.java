@@ -431,7 +431,7 @@ public final class PoolStorageSystem
           BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
           return new PoolRangeChannel(
               new BlockDeviceRangeChannel(
-                  found.name(), pool.volumes().open(found.id()), () -> {}, parts),
+                  found.name(), pool.volumes().openForCommand(found.id()), () -> {}, parts),
               use);
         });
       } catch (IOException | RuntimeException e) {
@@ -557,7 +557,7 @@ public final class PoolStorageSystem
   private <T> T withDevice(String uuid, String verb, DeviceTask<T> work) throws StorageException {
     return withPool(pool -> {
       var volume = PoolChangeValidator.requireVolume(readState(pool), uuid);
-      try (var device = pool.volumes().open(volume.id())) {
+      try (var device = pool.volumes().openForCommand(volume.id())) {
         return work.run(device);
       } catch (IOException e) {
         throw StorageException.from("%s '%s'".formatted(verb, volume.name()), e);
@@ -808,7 +808,8 @@ public final class PoolStorageSystem
         this,
         (inspection, clone, request, progress) ->
             withPool(pool ->
-                viewer(pool.volumes()::open).inspectClone(inspection, clone, request, progress)));
+                viewer(volume -> pool.volumes().openForCommand(pool.volumes().get(volume).id()))
+                    .inspectClone(inspection, clone, request, progress)));
   }
 
   private CloneBasedInspector inspections(

@@ -1,6 +1,7 @@
 package io.lumeo.persistentdata;
 
 import io.lumeo.block.BlockDevice;
+import java.io.Flushable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -39,6 +40,11 @@ public final class SealedTransaction {
     return frames.size();
   }
 
+  /// Returns the highest block to write; 0 if there is only the superblock.
+  public long lastBlock() {
+    return frames.isEmpty() ? 0 : frames.getLast().block();
+  }
+
   /// Makes the transaction durable: writes the sealed blocks and flushes, then writes the
   /// superblock and flushes. The superblock's first sector is the commit point: a crash before it
   /// is durable leaves the previous transaction, a later crash this one.
@@ -47,8 +53,19 @@ public final class SealedTransaction {
   ///   checksum
   /// @throws IOException if a write or flush fails
   public void write(MemorySegment superblock) throws IOException {
-    if (!frames.isEmpty()) {
+    write(superblock, () -> {});
+  }
+
+  /// Like [#write(MemorySegment)], for a transaction that refers to data on other devices.
+  ///
+  /// @param referenced makes that data durable, while the sealed blocks are on their way
+  public void write(MemorySegment superblock, Flushable referenced) throws IOException {
+    if (frames.isEmpty()) {
+      referenced.flush();
+    } else {
       writeFrames();
+      device.startWriteback();
+      referenced.flush();
       device.flush();
     }
     MetadataBlockChecksum.seal(superblock, 0, MetadataBlockKind.SUPERBLOCK);

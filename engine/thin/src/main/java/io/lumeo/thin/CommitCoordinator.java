@@ -4,6 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.DiskSpaceWaiter.WaitLimit;
+import io.lumeo.thin.FreeSpaceManager.WaitingWriter;
+import io.lumeo.thin.metadata.MetadataPrefiller;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
@@ -17,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /// Commits the transactions of a pool, one at a time.
 ///
 /// A commit has three steps so that writes can continue. Under the metadata lock, it seals the
-/// running transaction and starts the next. Without the lock, it flushes the data device and writes
-/// the sealed blocks, then the superblock. Under the lock again, it releases the blocks that the
-/// transaction freed. A mapping enters a transaction only after its data was written, so the data
-/// flush covers every mapping of the sealed transaction.
+/// running transaction and starts the next. Without the lock, it writes the sealed blocks while it
+/// flushes the data device, and then the superblock. Under the lock again, it releases the blocks
+/// that the transaction freed. A mapping enters a transaction only after its data was written, so
+/// the data flush covers every mapping of the sealed transaction.
 ///
 /// **Group commit.** The first caller to request the next commit leads it, and is the only one to
 /// wait for the commit lock. Callers that arrive before it starts wait for its completion instead.
@@ -66,6 +68,9 @@ final class CommitCoordinator {
   private final FreeSpaceManager space;
   private final ChecksumCoordinator checksums;
   private final PoolClock clock;
+
+  /// Guarded by the commit lock.
+  private final MetadataPrefiller prefiller;
 
   /// Allocated in advance, for a lack of memory.
   private final Runnable retryAction = this::commitWithoutWaiting;
@@ -129,6 +134,7 @@ final class CommitCoordinator {
     this.pool = pool;
     this.space = space;
     this.clock = clock;
+    this.prefiller = new MetadataPrefiller(pool.metadataDevice);
   }
 
   /// Runs `action` once, under the commit lock, before the next commit writes any metadata.
@@ -232,22 +238,27 @@ final class CommitCoordinator {
 
   /// Makes all earlier data and metadata changes durable.
   void commit() throws IOException {
+    commit(WaitingWriter.POOL);
+  }
+
+  /// Like [#commit()], for a writer that may not want to wait for a full disk.
+  void commit(WaitingWriter writer) throws IOException {
     try {
-      makeDurable();
+      makeDurable(WaitLimit.AS_CONFIGURED, writer, Purpose.COMMIT);
     } finally {
       pool.events.deliver();
     }
   }
 
   /// Makes all earlier changes of a device durable.
-  void flush(ThinDeviceState device) throws IOException {
+  void flush(ThinDeviceState device, WaitingWriter writer) throws IOException {
     if (pool.log.isCommitted(Math.max(device.logPosition, poolChangePosition))
         && (lastGoodDataFlush >= device.coveringDataFlush.get() || tryFlushData())) {
       pool.requireCommitted();
       return;
     }
     try {
-      makeDurable(WaitLimit.AS_CONFIGURED, Purpose.FLUSH);
+      makeDurable(WaitLimit.AS_CONFIGURED, writer, Purpose.FLUSH);
     } finally {
       pool.events.deliver();
     }
@@ -313,7 +324,7 @@ final class CommitCoordinator {
   /// Nothing is committed after that, which leaves the files as a killed process would.
   void commitChange() throws IOException {
     try {
-      makeDurable(WaitLimit.NONE, Purpose.COMMIT);
+      makeDurable(WaitLimit.NONE, WaitingWriter.POOL, Purpose.COMMIT);
     } catch (StorageException.OutOfSpace e) {
       if (disk.isEnabled() && pool.mode() != PoolMode.READ_ONLY) {
         abandoned = e;
@@ -352,22 +363,28 @@ final class CommitCoordinator {
 
   /// Waits for a commit if too much metadata is dirty. The caller may hold stripe locks.
   void throttleDirtyMetadata() throws IOException {
+    throttleDirtyMetadata(WaitingWriter.POOL);
+  }
+
+  void throttleDirtyMetadata(WaitingWriter writer) throws IOException {
     if (hasTooMuchDirtyMetadata()) {
-      makeDurable();
+      makeDurable(WaitLimit.AS_CONFIGURED, writer, Purpose.COMMIT);
     }
   }
 
   /// Like [#commit], but delivers no events, so the caller may hold stripe locks.
   void makeDurable() throws IOException {
-    makeDurable(WaitLimit.AS_CONFIGURED, Purpose.COMMIT);
+    makeDurable(WaitLimit.AS_CONFIGURED, WaitingWriter.POOL, Purpose.COMMIT);
   }
 
-  private void makeDurable(WaitLimit limit, Purpose purpose) throws IOException {
+  private void makeDurable(WaitLimit limit, WaitingWriter writer, Purpose purpose)
+      throws IOException {
     for (int retries = 0; ; retries++) {
       try {
         var _ =
             disk.run(
                 limit,
+                writer,
                 () -> {
                   joinOrLead(purpose);
                   return true;
@@ -486,15 +503,10 @@ final class CommitCoordinator {
       throws IOException {
     boolean isWritten = false;
     try {
-      flushData();
-      if (sealed != null) {
-        if (sealedSharesBlocks) {
-          checksums.sync();
-        }
-        runFirstCommitHook();
-        pool.log.beginCommit(sealed.superblock(), sealedPosition);
-        sealed.write();
-        pool.log.endCommit();
+      if (sealed == null) {
+        flushData();
+      } else {
+        write(sealed);
       }
       isWritten = true;
       unwritten = null;
@@ -515,6 +527,23 @@ final class CommitCoordinator {
         throw new DiskFullException(refusal);
       }
       throw e;
+    }
+  }
+
+  private void write(PoolMetadata.SealedCommit sealed) throws IOException {
+    runFirstCommitHook();
+    pool.log.beginCommit(sealed.superblock(), sealedPosition);
+    if (pool.data.hasBlockingWrites()) { // ext4 or XFS, which find holes without a sync
+      prefiller.cover(sealed.transaction().lastBlock());
+    }
+    sealed.transaction().write(sealed.superblock(), this::flushDataAndChecksums);
+    pool.log.endCommit();
+  }
+
+  private void flushDataAndChecksums() throws IOException {
+    flushData();
+    if (sealedSharesBlocks) {
+      checksums.sync();
     }
   }
 

@@ -2,6 +2,7 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
+import io.lumeo.thin.OriginReader.StagedOriginBlock;
 import io.lumeo.thin.blocks.BlockBufferPool;
 import io.lumeo.thin.checksum.PageRepairer.CorruptPage;
 import io.lumeo.thin.checksum.VerifiedDisk;

@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.thin.FreeSpaceManager.WaitingWriter;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;
@@ -68,6 +69,21 @@ final class DiskSpaceWaiter {
     this.trialWrite = trialWrite;
   }
 
+  /// Returns a writer for one call of [#run], which gives up after so many polls.
+  static WaitingWriter waitingUpTo(Duration limit) {
+    return new WaitingWriter() {
+      private long pollsLeft = limit.dividedBy(POLL_INTERVAL);
+
+      @Override
+      public void requireOpen() {}
+
+      @Override
+      public boolean mayWait() {
+        return pollsLeft-- > 0;
+      }
+    };
+  }
+
   void enable(Consumer<Runnable> runner) {
     pauseRunner = runner;
   }
@@ -88,10 +104,16 @@ final class DiskSpaceWaiter {
   ///
   /// @throws StorageException.OutOfSpace if the wait ends first
   boolean run(WaitLimit limit, ThinPool.RepeatableWrite write) throws IOException {
+    return run(limit, WaitingWriter.POOL, write);
+  }
+
+  /// As [#run(WaitLimit, ThinPool.RepeatableWrite)], but only while the writer may wait.
+  boolean run(WaitLimit limit, WaitingWriter writer, ThinPool.RepeatableWrite write)
+      throws IOException {
     try {
       return write.run();
     } catch (DiskFullException full) {
-      return repeat(limit, write, full.refusal);
+      return repeat(limit, writer, write, full.refusal);
     }
   }
 
@@ -112,7 +134,10 @@ final class DiskSpaceWaiter {
   }
 
   private boolean repeat(
-      WaitLimit limit, ThinPool.RepeatableWrite write, StorageException.OutOfSpace refusal)
+      WaitLimit limit,
+      WaitingWriter writer,
+      ThinPool.RepeatableWrite write,
+      StorageException.OutOfSpace refusal)
       throws IOException {
     var runner = pauseRunner;
     if (runner == null) {
@@ -124,7 +149,7 @@ final class DiskSpaceWaiter {
     long firstPoll = enter(refusal);
     try {
       var last = refusal;
-      while (mayWait(limit, firstPoll)) {
+      while (writer.mayWait() && mayWait(limit, firstPoll)) {
         runner.accept(this::awaitPoll);
         try {
           return write.run();

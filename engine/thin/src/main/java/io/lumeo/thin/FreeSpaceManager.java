@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// Manages a pool's free space: queues writers when the pool is full, raises low-water events and
 /// triggers auto-extension.
 ///
-/// A write that finds no free data or metadata block waits up to the configured timeout. When it
-/// expires, all waiting writes fail, and later writes fail immediately until space is available.
+/// A write that finds no free data or metadata block waits for one. If the pool has a timeout and
+/// that expires, all waiting writes fail, and later writes fail immediately until space is
+/// available.
 final class FreeSpaceManager {
   /// The maximum number of extra commits when other threads consume the freed space. Each retry
   /// means that another thread made progress, so more than one or two are rare.
@@ -64,7 +65,15 @@ final class FreeSpaceManager {
   /// A writer that waits for space.
   @FunctionalInterface
   interface WaitingWriter {
+    /// The pool itself, as when it commits.
+    WaitingWriter POOL = () -> {};
+
     void requireOpen() throws StorageException;
+
+    /// Returns false if it fails as soon as the pool is full, whatever the pool's options.
+    default boolean mayWait() {
+      return true;
+    }
   }
 
   /// Commits, so that freed blocks become reusable.
@@ -80,7 +89,9 @@ final class FreeSpaceManager {
   void await(WaitingWriter writer, CommitAction commit) throws IOException {
     commit.run();
     int commitsLeft = MAX_COMMIT_ATTEMPTS;
-    for (long seen = checkSpace(commitsLeft); seen != SPACE_FOUND; seen = checkSpace(commitsLeft)) {
+    for (long seen = checkSpace(writer, commitsLeft);
+        seen != SPACE_FOUND;
+        seen = checkSpace(writer, commitsLeft)) {
       if (seen == COMMIT_FIRST) {
         commitsLeft--;
         commit.run();
@@ -101,7 +112,7 @@ final class FreeSpaceManager {
   /// Returns [#SPACE_FOUND]; [#COMMIT_FIRST] if blocks were freed since the last commit;
   /// [#EXTEND_DATA_FIRST] or [#EXTEND_METADATA_FIRST] if the caller must extend that device; or
   /// else the change counter to wait on.
-  private long checkSpace(int commitsLeft) throws IOException {
+  private long checkSpace(WaitingWriter writer, int commitsLeft) throws IOException {
     pool.lock();
     try {
       pool.requireWritable();
@@ -120,7 +131,7 @@ final class FreeSpaceManager {
         }
         checkLowWater();
         pool.setMode(PoolMode.OUT_OF_METADATA_SPACE, "no metadata block is free");
-        if (errorIfNoSpace() || isStopping) {
+        if (errorIfNoSpace() || isStopping || !writer.mayWait()) {
           throw outOfMetadataSpace();
         }
         startTimeout();
@@ -145,7 +156,7 @@ final class FreeSpaceManager {
         return EXTEND_DATA_FIRST;
       }
       pool.setMode(PoolMode.OUT_OF_DATA_SPACE, "no data block is free");
-      if (errorIfNoSpace() || isStopping) {
+      if (errorIfNoSpace() || isStopping || !writer.mayWait()) {
         throw new StorageException.OutOfSpace(
             "the pool has no free data block",
             RemedyAction.EXTEND_POOL_DATA

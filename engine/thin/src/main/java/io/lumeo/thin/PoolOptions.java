@@ -35,8 +35,8 @@ public record PoolOptions(
     implements PoolOptionsRecordBuilder.With {
   private static final long MAX_COMMIT_PERIOD_SECONDS = 300;
 
-  /// The kernel's defaults: zeroing on, discards passed down, queue for 60 seconds when space is
-  /// out, commit every second.
+  /// The kernel's defaults: zeroing on, discards passed down, commit every second. Unlike in the
+  /// kernel, a write waits for space without a timeout, because its failure loses a mount's data.
   public static final PoolOptions DEFAULT =
       new PoolOptions(
           0,
@@ -44,7 +44,7 @@ public record PoolOptions(
           DiscardMode.PASSDOWN,
           false,
           false,
-          Duration.ofSeconds(60),
+          Duration.ZERO,
           null,
           64L << 20,
           Duration.ofSeconds(1),

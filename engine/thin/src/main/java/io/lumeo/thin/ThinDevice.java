@@ -53,6 +53,20 @@ public final class ThinDevice implements BlockDevice {
 
   private final boolean wasReverted;
   private volatile boolean survivesRestarts;
+  private volatile boolean waitsForSpace = true;
+
+  final FreeSpaceManager.WaitingWriter writer =
+      new FreeSpaceManager.WaitingWriter() {
+        @Override
+        public void requireOpen() throws StorageException {
+          ThinDevice.this.requireOpen();
+        }
+
+        @Override
+        public boolean mayWait() {
+          return waitsForSpace;
+        }
+      };
 
   /// The check applied to client writes.
   private final ThinDeviceWrite.RangeCheck boundsCheck = this::requireInBounds;
@@ -163,7 +177,14 @@ public final class ThinDevice implements BlockDevice {
   @Override
   public void flush() throws IOException {
     requireOpen();
-    pool.flush(state);
+    pool.flush(state, writer);
+  }
+
+  /// Makes the writes of this handle fail instead of waiting for space, now and later. The pool
+  /// still extends itself for them.
+  public void stopWaitingForSpace() {
+    waitsForSpace = false;
+    pool.wakeWaitingWriters();
   }
 
   /// Makes each completed write and discard of this handle survive a crash of this process, though
@@ -201,7 +222,7 @@ public final class ThinDevice implements BlockDevice {
 
   private void completeChange() throws IOException {
     if (survivesRestarts) {
-      pool.preserveMappings(state);
+      pool.preserveMappings(state, writer);
     }
   }
 
@@ -559,48 +580,55 @@ public final class ThinDevice implements BlockDevice {
   /// @throws IOException if the device is not writable, or `filler` or the metadata update fails
   public boolean relocate(long offset, int maxOffers, BlockFiller filler) throws IOException {
     checkWritable(offset, 1);
-    long virtualBlock = grid.block(offset);
-    var stripe = stripe(virtualBlock);
-    long stamp = stripe.writeLock();
+    long block = grid.block(offset);
     boolean relocated;
-    try {
+    try (var _ = stripes.lockRange(block, block + 1, true)) {
       requireInBounds(offset, 1);
-      var metadata = requireMetadata();
-      long mapping = metadata.lookup(state, virtualBlock);
-      relocated =
-          mapping != BlockMapping.HOLE
-              && !metadata.isShared(state, virtualBlock, mapping)
-              && remap(virtualBlock, mapping, maxOffers, filler);
+      relocated = new ThinDeviceRemapper(pool, state, this).relocate(block, maxOffers, filler);
     } finally {
-      stripe.unlockWrite(stamp);
       pool.deliverEvents();
     }
     completeChange();
     return relocated;
   }
 
-  private boolean remap(long virtualBlock, long mapping, int maxOffers, BlockFiller filler)
+  /// A free data block that takes the place of a block of the device.
+  ///
+  /// @param unsharedBlock the data block that this frees; [#NONE] for a hole or a shared block
+  public record Replacement(long dataBlock, long unsharedBlock) {
+    public static final long NONE = -1;
+  }
+
+  /// Writes the content of the blocks that are being [replaced][#replace].
+  @FunctionalInterface
+  public interface ReplacementFiller {
+    /// Fills the whole of each new data block, or returns false to decline them all.
+    ///
+    /// @throws IOException if it fails; no block is then mapped
+    boolean fill(List<Replacement> blocks) throws IOException;
+  }
+
+  /// Like [#relocate], for consecutive blocks in any state. `filler` gets them in one offer, and so
+  /// can write adjacent ones with one request.
+  ///
+  /// @param offset the start of a block
+  /// @return the first blocks, which were replaced: none if the pool has too few data blocks or
+  ///   `filler` declines, and not all if the metadata is full
+  /// @throws IOException if the device is not writable, or `filler` or the metadata update fails
+  public List<Replacement> replace(long offset, int blocks, ReplacementFiller filler)
       throws IOException {
-    for (int offers = 0; offers < maxOffers; offers++) {
-      var reserved = pool.allocator.reserve(state, virtualBlock, List.of(false));
-      if (reserved.isEmpty()) {
-        return false;
-      }
-      var reservation = reserved.getFirst();
-      boolean mapped = false;
-      try {
-        if (filler.fill(reservation.dataBlock())) {
-          pool.markDataDirty(state);
-          mapped = pool.unshare(virtualBlock, reservation, BlockMapping.dataBlock(mapping));
-          return mapped;
-        }
-      } finally {
-        if (!mapped) {
-          pool.allocator.cancel(reservation);
-        }
-      }
+    long lengthBytes = (long) blocks * pool.dataBlockBytes();
+    checkWritable(offset, lengthBytes);
+    long first = grid.block(offset);
+    List<Replacement> replaced;
+    try (var _ = stripes.lockRange(first, first + blocks, true)) {
+      requireInBounds(offset, lengthBytes);
+      replaced = new ThinDeviceRemapper(pool, state, this).replace(first, blocks, filler);
+    } finally {
+      pool.deliverEvents();
     }
-    return false;
+    completeChange();
+    return replaced;
   }
 
   // Repair

@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.aio.IoQueue;
 import io.lumeo.thin.DataBlockAllocator.Reservation;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
+import io.lumeo.thin.OriginReader.StagedOriginBlock;
 import io.lumeo.thin.blocks.BlockGeometry;
 import io.lumeo.thin.disk.ConcurrentIo;
 import io.lumeo.thin.disk.IoScheduler;
@@ -113,8 +114,9 @@ final class ThinDeviceWrite {
   void run() throws IOException {
     try {
       while (position < end) {
-        if (!pool.repeatWhileDiskIsFull(() -> writeBatch(true)) && !stageWantedBlock()) {
-          pool.awaitSpace(device::requireOpen);
+        if (!pool.repeatWhileDiskIsFull(device.writer, () -> writeBatch(true))
+            && !stageWantedBlock()) {
+          pool.awaitSpace(device.writer);
         }
       }
     } finally {
@@ -128,7 +130,7 @@ final class ThinDeviceWrite {
   /// Overwrites in place, up to the first batch that has an unmapped or shared block.
   void overwriteExclusive() throws IOException {
     for (boolean isExclusive = true; isExclusive && position < end; ) {
-      isExclusive = pool.repeatWhileDiskIsFull(() -> writeBatch(false));
+      isExclusive = pool.repeatWhileDiskIsFull(device.writer, () -> writeBatch(false));
     }
   }
 
@@ -152,7 +154,8 @@ final class ThinDeviceWrite {
         return position > before;
       }
     }
-    pool.throttleDirtyMetadata(); // without a permit, because a full disk makes this wait long
+    // Without a permit, because a full disk makes this wait long.
+    pool.throttleDirtyMetadata(device.writer);
     try (var permit = admit(batchEnd)) {
       writeToNewBlocks(batchEnd, permit);
     }

@@ -21,6 +21,7 @@ import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -232,11 +233,11 @@ public final class ThinPool implements Closeable {
   }
 
   /// Makes the earlier writes of one device durable.
-  void flush(ThinDeviceState device) throws IOException {
+  void flush(ThinDeviceState device, FreeSpaceManager.WaitingWriter writer) throws IOException {
     if (scheduler != null) {
       scheduler.recordActivity(device.id);
     }
-    commits.flush(device);
+    commits.flush(device, writer);
   }
 
   /// Maps a hole to the reserved block, whose content has been written. Returns false, with no
@@ -357,7 +358,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @param writer checked before each wait; throws to abort the write
   void awaitSpace(FreeSpaceManager.WaitingWriter writer) throws IOException {
-    space.await(writer, commits::commit);
+    space.await(writer, () -> commits.commit(writer));
   }
 
   /// Delivers pending events to the listeners, in order. The caller must hold no locks.
@@ -410,22 +411,42 @@ public final class ThinPool implements Closeable {
     boolean run() throws IOException;
   }
 
-  /// Runs a write to another file of the pool, which waits for space as a data write does.
+  /// Runs a write to another file of the pool. It waits for space as a data write does, but for at
+  /// most a minute, because nothing ends the wait when its client leaves.
   ///
   /// @throws IOException if it fails, or the wait ends first
   public boolean writeWhenSpaceAllows(RepeatableWrite write) throws IOException {
-    return repeatWhileDiskIsFull(() -> {
-      try {
-        return write.run();
-      } catch (StorageException.OutOfSpace e) {
-        throw new DiskFullException(e);
-      }
-    });
+    return writeWhenSpaceAllows(DiskSpaceWaiter.waitingUpTo(Duration.ofMinutes(1)), write);
+  }
+
+  private boolean writeWhenSpaceAllows(FreeSpaceManager.WaitingWriter writer, RepeatableWrite write)
+      throws IOException {
+    return disk.run(
+        WaitLimit.AS_CONFIGURED,
+        writer,
+        () -> {
+          try {
+            return write.run();
+          } catch (StorageException.OutOfSpace e) {
+            throw new DiskFullException(e);
+          }
+        });
   }
 
   /// See [DiskSpaceWaiter#run]. The caller must hold no stripe.
-  boolean repeatWhileDiskIsFull(RepeatableWrite write) throws IOException {
-    return disk.run(WaitLimit.AS_CONFIGURED, write);
+  boolean repeatWhileDiskIsFull(FreeSpaceManager.WaitingWriter writer, RepeatableWrite write)
+      throws IOException {
+    return disk.run(WaitLimit.AS_CONFIGURED, writer, write);
+  }
+
+  /// Makes the writers that wait for space check whether they still may.
+  void wakeWaitingWriters() {
+    state.lock();
+    try {
+      state.signalChange();
+    } finally {
+      state.unlock();
+    }
   }
 
   /// Returns the disk space of a reserved block that will not be mapped.
@@ -639,8 +660,8 @@ public final class ThinPool implements Closeable {
   }
 
   /// Waits for a commit if too much metadata is dirty.
-  void throttleDirtyMetadata() throws IOException {
-    commits.throttleDirtyMetadata();
+  void throttleDirtyMetadata(FreeSpaceManager.WaitingWriter writer) throws IOException {
+    commits.throttleDirtyMetadata(writer);
   }
 
   /// Creates an empty thin device. Durable after the next commit.
@@ -1572,9 +1593,10 @@ public final class ThinPool implements Closeable {
   }
 
   /// Makes the changes of a device's mappings survive this process.
-  void preserveMappings(ThinDeviceState device) throws IOException {
-    if (!writeWhenSpaceAllows(() -> state.log.write(device.logPosition))) {
-      commit();
+  void preserveMappings(ThinDeviceState device, FreeSpaceManager.WaitingWriter writer)
+      throws IOException {
+    if (!writeWhenSpaceAllows(writer, () -> state.log.write(device.logPosition))) {
+      commits.commit(writer);
     }
   }
 

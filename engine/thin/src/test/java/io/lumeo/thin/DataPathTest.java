@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.WriteZeroesMode;
@@ -27,11 +28,13 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -119,6 +122,41 @@ class DataPathTest {
       scenario.crash(new Random(1));
       assertHolds(scenario.device(0, 8), 0, 4096, 3);
       assertHolds(scenario.device(1, 8), 0, BLOCK, 2);
+    }
+  }
+
+  @Test
+  void aCommitSendsItsMetadataBeforeItWaitsForTheDataAndItsSuperblockLast() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
+      var device = scenario.create(0, 8);
+      device.write(0, bytes(1, BLOCK));
+      var steps = new LinkedHashSet<String>();
+      scenario.data.inject((operation, _, _) -> steps.add("data " + operation));
+      scenario.metadata.inject((operation, offset, _) ->
+          steps.add(
+              operation == Operation.WRITE && offset == 0 ? "superblock" : "tree " + operation));
+
+      device.flush();
+
+      assertThat(steps).containsExactly("tree WRITE", "data FLUSH", "tree FLUSH", "superblock");
+    }
+  }
+
+  @SeededTest(seeds = 2)
+  void fewCommitsWriteToAHoleOfTheMetadataFile(Random random) throws IOException {
+    try (var scenario = new ThinPoolFixture(128)) {
+      scenario.data.enableAsynchronousIo();
+      var device = scenario.create(0, 100);
+      int commitsWithHoles = 0;
+      for (int block = 0; block < 100; block++) {
+        long holeBytes = holeBytes(scenario.metadata);
+        device.writeThrough((long) block * BLOCK, bytes(block, BLOCK));
+        commitsWithHoles += holeBytes(scenario.metadata) < holeBytes ? 1 : 0;
+      }
+
+      assertThat(commitsWithHoles).isBetween(1, 10);
+      scenario.crash(random);
+      assertHolds(scenario.device(0, 100), 99L * BLOCK, BLOCK, 99);
     }
   }
 
@@ -365,6 +403,16 @@ class DataPathTest {
             (!shifts.isEmpty() && shifts.getLast() == dataOffset - offset)
                 || shifts.add(dataOffset - offset));
     return shifts.size();
+  }
+
+  private static long holeBytes(BlockDevice device) throws IOException {
+    var total = new AtomicLong();
+    device.extents(
+        0,
+        device.sizeBytes(),
+        (_, lengthBytes, state) ->
+            total.addAndGet(state == ExtentState.HOLE ? lengthBytes : 0) >= 0);
+    return total.get();
   }
 
   /// A sparse file with direct I/O, which records by block what is allocated and prefetched.

@@ -20,10 +20,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,10 +121,49 @@ class DiskSpaceWaiterTest {
   }
 
   @Test
+  void byDefaultOnlyAHandleThatStopsWaitingFails() throws IOException {
+    var pauses = new AtomicInteger();
+    var handle = new AtomicReference<ThinDevice>();
+    Runnable onPause =
+        () -> {
+          if (pauses.incrementAndGet() == 1000) {
+            Objects.requireNonNull(handle.get()).stopWaitingForSpace();
+          }
+        };
+    try (var pool = open(PoolOptions.DEFAULT, onPause);
+        var device = open(pool, VOLUME)) {
+      handle.set(device);
+      write(device, 0, 1);
+      writesLeft.set(0);
+      assertThatThrownBy(() -> write(device, 1, 1)).isInstanceOf(StorageException.OutOfSpace.class);
+      assertThatThrownBy(device::flush).isInstanceOf(StorageException.OutOfSpace.class);
+      assertThat(pauses).hasValue(1000);
+      writesLeft.set(Integer.MAX_VALUE);
+    }
+  }
+
+  @Test
+  void aWriteWithoutAHandleWaitsForAMinute() throws IOException {
+    var pauses = new AtomicInteger();
+    try (var pool = open(PoolOptions.DEFAULT, () -> pauses.addAndGet(1))) {
+      assertThatThrownBy(() ->
+              pool.writeWhenSpaceAllows(() -> {
+                throw new StorageException.OutOfSpace("the disk is full");
+              }))
+          .isInstanceOf(StorageException.OutOfSpace.class);
+
+      assertThat(DiskSpaceWaiter.POLL_INTERVAL.multipliedBy(pauses.get())).hasMinutes(1);
+    }
+  }
+
+  @Test
   void writesFailAfterTheTimeoutAndThenAtOnceUntilSpaceReturns() throws IOException {
     var pauses = new AtomicInteger();
     var modes = new ArrayList<PoolMode>();
-    try (var pool = open(PoolOptions.DEFAULT, () -> pauses.addAndGet(1));
+    try (var pool =
+            open(
+                PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ofMinutes(1)),
+                () -> pauses.addAndGet(1));
         var device = open(pool, VOLUME)) {
       pool.addListener(_ -> modes.add(pool.mode()));
       for (int shortage = 1; shortage <= 2; shortage++) {

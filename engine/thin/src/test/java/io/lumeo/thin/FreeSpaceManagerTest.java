@@ -8,6 +8,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /// Tests a writer that waits for data space while another runs out of metadata space.
@@ -18,7 +19,7 @@ class FreeSpaceManagerTest {
     try (var metadataDevice = new MemoryDevice(ThinPoolFixture.METADATA_BYTES);
         var data = new MemoryDevice(8 * BLOCK)) {
       ThinPool.format(metadataDevice, data, BLOCK);
-      var options = PoolOptions.DEFAULT;
+      var options = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ofMinutes(1));
       var metadata = PoolMetadata.open(metadataDevice, options.metadataCacheBytes(), true);
       var pool = new PoolState(metadata, metadataDevice, data, options);
       var clock = new SimulatedPoolClock();

@@ -150,10 +150,11 @@ class MetadataResizeScenariosTest {
 
   @Test
   void waitingWriteFailsAfterTheTimeout() throws IOException {
-    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT);
+    var options = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ofMinutes(1));
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, options);
         var writer = waitingWrite(scenario)) {
       assertThat(scenario.pool().status().errorIfNoSpace()).isFalse();
-      scenario.clock.advance(PoolOptions.DEFAULT.noSpaceTimeout());
+      scenario.clock.advance(options.noSpaceTimeout());
       assertThatThrownBy(writer::join).hasMessageContaining("free metadata blocks");
       assertThat(scenario.pool().status().errorIfNoSpace()).isTrue();
 

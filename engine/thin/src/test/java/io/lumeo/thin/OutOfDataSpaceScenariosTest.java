@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Test;
 /// The standard dm-thin test scenarios for running out of data space and extending it, plus quotas,
 /// the low-water mark and auto-extension.
 class OutOfDataSpaceScenariosTest {
+  private static final PoolOptions WITH_TIMEOUT =
+      PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ofMinutes(1));
 
   /// Fills the pool with one device.
   private static ThinDevice fill(ThinPoolFixture scenario, int blocks) throws IOException {
@@ -135,7 +137,7 @@ class OutOfDataSpaceScenariosTest {
   @Test
   @DisplayName("queue-times-out")
   void timeoutFailsQueuedAndLaterWritesUntilSpaceIsFree() throws IOException {
-    try (var scenario = new ThinPoolFixture(8)) {
+    try (var scenario = new ThinPoolFixture(8, WITH_TIMEOUT)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -168,7 +170,7 @@ class OutOfDataSpaceScenariosTest {
 
     @Override
     public ScheduledTask schedule(Duration delay, Runnable action) {
-      if (delay.equals(PoolOptions.DEFAULT.noSpaceTimeout())) {
+      if (delay.equals(WITH_TIMEOUT.noSpaceTimeout())) {
         minutes.add(action);
       }
       return () -> {};
@@ -181,7 +183,7 @@ class OutOfDataSpaceScenariosTest {
     try (var metadata = new MemoryDevice(ThinPoolFixture.METADATA_BYTES);
         var data = new MemoryDevice(BLOCK)) {
       ThinPool.format(metadata, data, BLOCK);
-      try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, clock)) {
+      try (var pool = ThinPool.open(metadata, data, WITH_TIMEOUT, clock)) {
         pool.createThin(new ThinDeviceId(0));
         var device = pool.openDevice(new ThinDeviceId(0), 8 * BLOCK, false, null);
         device.write(0, bytes(1, BLOCK));
@@ -210,10 +212,25 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
+  void handleThatStopsWaitingFailsAlone() throws IOException {
+    try (var scenario = new ThinPoolFixture(8)) {
+      fill(scenario, 8);
+      var leaving = scenario.create(1, 8);
+      var staying = scenario.create(2, 8);
+      try (var failing = waitingWrite(scenario, leaving);
+          var waiting = BackgroundTask.run(() -> staying.write(0, bytes(2, BLOCK)))) {
+        leaving.stopWaitingForSpace();
+        assertThatThrownBy(failing::join).isInstanceOf(StorageException.OutOfSpace.class);
+        scenario.pool().extendData(9 * BLOCK);
+        waiting.join();
+      }
+    }
+  }
+
+  @Test
   @DisplayName("a timeout of zero queues for ever")
-  void withoutATimeoutAQueuedWriteWaitsForEver() throws IOException {
-    var options = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO);
-    try (var scenario = new ThinPoolFixture(8, options)) {
+  void byDefaultAQueuedWriteWaitsForEver() throws IOException {
+    try (var scenario = new ThinPoolFixture(8, PoolOptions.DEFAULT)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -594,10 +611,7 @@ class OutOfDataSpaceScenariosTest {
   /// each time.
   @Test
   void failedAutoExtensionIsReportedOnceAndBacksOff() throws IOException {
-    var options =
-        PoolOptions.DEFAULT
-            .withNoSpaceTimeout(Duration.ZERO)
-            .withAutoExtension(new AutoExtendConfig(BLOCK, 16 * BLOCK));
+    var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtendConfig(BLOCK, 16 * BLOCK));
     try (var scenario = new ThinPoolFixture(8, options)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);

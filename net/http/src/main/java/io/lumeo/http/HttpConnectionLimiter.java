@@ -120,6 +120,11 @@ public final class HttpConnectionLimiter implements SocketOptions {
     return endpoints;
   }
 
+  /// Returns the socket of a connection, unless it was closed.
+  synchronized Optional<Socket> socket(Endpoints endpoints) {
+    return Optional.ofNullable(connections.get(endpoints)).map(Connection::socket);
+  }
+
   private static String network(InetAddress address) {
     var bytes = address.getAddress();
     return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, NETWORK_BYTES));

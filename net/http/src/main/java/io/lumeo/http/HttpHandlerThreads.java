@@ -4,6 +4,7 @@ import io.helidon.webserver.CloseConnectionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +17,11 @@ import java.util.concurrent.TimeUnit;
 final class HttpHandlerThreads implements AutoCloseable {
   private static final int IDLE_SECONDS = 10;
 
+  /// How many connections may keep a thread while they are idle.
+  static final int MAX_DEDICATED = 64;
+
   private final ThreadPoolExecutor threads;
+  private final Semaphore dedicated = new Semaphore(MAX_DEDICATED);
 
   HttpHandlerThreads(int maxThreads) {
     threads =
@@ -27,6 +32,21 @@ final class HttpHandlerThreads implements AutoCloseable {
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
             Thread.ofPlatform().daemon().name("http-", 1).factory());
+  }
+
+  /// Serves a connection until it ends. The first few connections get a platform thread for that
+  /// time, which saves three thread switches for each request.
+  void runConnection(Runnable connection) {
+    if (dedicated.tryAcquire()) {
+      try {
+        if (tryRun(connection)) {
+          return;
+        }
+      } finally {
+        dedicated.release();
+      }
+    }
+    connection.run();
   }
 
   /// Runs `exchange` on a platform thread and waits for it. An interrupt is passed on to it.

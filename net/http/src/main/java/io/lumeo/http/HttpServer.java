@@ -126,6 +126,11 @@ public final class HttpServer implements AutoCloseable {
     if (certificates != null) {
       // With NIO it would ask a name server about each client.
       builder.useNio(false).tls(certificates.read());
+    } else if (profile == Profile.FILES) {
+      var http = Http1ConnectionSelector.builder().config(protocol).build();
+      builder
+          .protocols(List.of())
+          .addConnectionSelector(new PlainHttpConnectionSelector(http, connections, threads));
     }
     var listener = builder.build().start();
     if (!listener.isRunning()) {

@@ -77,6 +77,9 @@ public interface NbdExport extends Closeable {
   /// completed writes.
   default void expectReconnects() throws IOException {}
 
+  /// Makes this connection's writes fail instead of waiting for space, now and later.
+  default void stopWaitingForSpace() {}
+
   /// Whether only a flush makes completed writes survive when the storage's processes are killed.
   default boolean needsFlushToSurviveKills() {
     return false;

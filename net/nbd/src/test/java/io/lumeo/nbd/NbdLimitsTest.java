@@ -227,8 +227,8 @@ class NbdLimitsTest {
       assertThat(other.simpleReply()).isEqualTo(new SimpleReply(0, 5));
 
       assertThat(server.server.statistics().bytesInFlight()).isEqualTo(budget);
-      assertThat(server.server.statistics().bufferBytes())
-          .isLessThanOrEqualTo(budget + NativeBufferPool.sizeBytes(MIB / 2));
+      // The write releases its buffer after its reply.
+      server.await(now -> now.bufferBytes() <= budget + NativeBufferPool.sizeBytes(MIB / 2));
       for (var client : greedy) {
         client.close();
       }

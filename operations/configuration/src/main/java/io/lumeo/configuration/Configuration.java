@@ -63,9 +63,6 @@ public record Configuration(
     ServerSettings server,
     Optional<Path> file)
     implements ConfigurationRecordBuilder.With {
-  /// The default main file.
-  public static final Path DEFAULT_FILE = Path.of("/etc/lumeo/lumeo.yaml");
-
   public static final ConfigSection<Configuration> SECTION =
       ConfigSection.of(
               Configuration.class, "configuration", "Configuration of the Lumeo agent and server")
@@ -138,7 +135,7 @@ public record Configuration(
   /// Returns the options that make a command use this configuration. Without them, a system's name
   /// would be treated as an SSH host or as local LVM.
   public List<String> commandOptions() {
-    return file.filter(main -> !main.equals(DEFAULT_FILE))
+    return file.filter(main -> !main.equals(ConfigurationDirectory.DEFAULT_FILE))
         .map(main -> List.of("--config", main.toString()))
         .orElse(List.of());
   }

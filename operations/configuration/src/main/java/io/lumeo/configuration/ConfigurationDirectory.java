@@ -21,6 +21,9 @@ import java.util.List;
 /// The configuration files on disk: the main file, followed by the files of the adjacent `conf.d`
 /// in name order.
 public final class ConfigurationDirectory {
+  /// The default main file. Every process needs it, and initializing [Configuration] is slow.
+  public static final Path DEFAULT_FILE = Path.of("/etc/lumeo/lumeo.yaml");
+
   private static final String DROP_IN_DIRECTORY = "conf.d";
   private static final int MAX_FILES = 200;
   private static final int MAX_BYTES = 4 * BoundedYamlParser.MAX_CHARACTERS;

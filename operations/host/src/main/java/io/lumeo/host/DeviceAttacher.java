@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
@@ -59,6 +60,8 @@ public final class DeviceAttacher {
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
   private static final Duration POLL = Duration.ofMillis(20);
+  private static final BoundedProbes RELEASES_AFTER_ABORT =
+      new BoundedProbes(Duration.ofSeconds(1));
   private static final Pattern RECORD_NAME = Pattern.compile("[\\w-]{3,}");
 
   /// The suffix of the record of a remote attachment that has ended, until its server knows that.
@@ -469,13 +472,33 @@ public final class DeviceAttacher {
     proxy(directory).stop();
     services.bridge(directory).stop();
     if (attachment.filter(it -> it.source().hasHolder()).isPresent()) {
-      releaseOrDefer(directory, attachment.get());
+      release(directory, attachment.get());
     }
     new AttachmentRecordFile(directory).delete();
   }
 
-  /// An unreachable server must not prevent a detach. One on this host sees that the record is
-  /// gone.
+  /// A server on this host also sees that the record is gone. After an abort it probably hangs, so
+  /// its answer is not worth a long wait.
+  private void release(Path directory, Attachment attachment) throws IOException {
+    if (attachment.source().socket().isPresent() && isAborted(attachment)) {
+      var _ = RELEASES_AFTER_ABORT.ask(attachment, () -> tryToRelease(attachment));
+    } else {
+      releaseOrDefer(directory, attachment);
+    }
+  }
+
+  private boolean tryToRelease(Attachment attachment) {
+    try {
+      releaseAtServer(attachment);
+      return true;
+    } catch (IOException e) {
+      LOG.log(
+          Level.DEBUG, "the server of {0} is gone: {1}", attachment.displayName(), e.getMessage());
+      return false;
+    }
+  }
+
+  /// An unreachable server must not prevent a detach.
   private void releaseOrDefer(Path directory, Attachment attachment) throws IOException {
     try {
       releaseAtServer(attachment);

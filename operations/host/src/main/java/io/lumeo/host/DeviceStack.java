@@ -172,7 +172,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
 
   private void failIo(Optional<Path> transport) throws IOException {
     if (transport.filter(KernelDevices::isNbd).isPresent()) {
-      if (isDirect() && attachment.source().hasHolder()) {
+      if (isDirect() && attachment.source().hasHolder() && !attachment.source().isServerStopped()) {
         var _ = SERVER_CALLS.ask(attachment, this::closeAtServer);
       }
       disconnect(transport.get());

@@ -45,7 +45,7 @@ public final class ShutdownUnmounter {
 
   private static final Duration STOP_TIMEOUT = USERS_TIMEOUT.plusMinutes(10);
 
-  /// Longer than a cluster takes to fail over, and than a full pool queues writes by default.
+  /// Longer than a cluster takes to fail over. The writes to a full pool may never end.
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
 
   private static final Duration POLL = Duration.ofMillis(200);

@@ -246,7 +246,9 @@ public final class VolumeMounter {
 
   private static boolean responds(AttachmentStatus status) throws IOException {
     var attachment = status.attachment();
-    if (status.is(FileSystemInfo.MountState.FAILED) || DEVICES.isAborted(attachment)) {
+    if (status.is(FileSystemInfo.MountState.FAILED)
+        || DEVICES.isAborted(attachment)
+        || attachment.source().isServerStopped()) {
       return false;
     }
     Supplier<Boolean> recovery =

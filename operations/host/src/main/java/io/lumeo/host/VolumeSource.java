@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.holder.HolderLifetime;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
@@ -308,6 +309,21 @@ public record VolumeSource(
     return socket()
         .flatMap(socket -> SERVER_PROBES.ask(socket, () -> !UnixSockets.isListening(socket)))
         .orElse(false);
+  }
+
+  /// Whether it is certain that a signal has stopped the process that listens on its Unix socket.
+  boolean isServerStopped() {
+    return socket()
+        .flatMap(socket -> SERVER_PROBES.ask(socket, () -> isListenerStopped(socket)))
+        .orElse(false);
+  }
+
+  private static boolean isListenerStopped(Path socket) {
+    try (var channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+      return HolderLifetime.ofPeer(ChannelDescriptors.of(channel)).isStopped();
+    } catch (IOException _) {
+      return false; // nobody listens
+    }
   }
 
   /// Whether a failure to connect is that of the server, and not of the caller's permissions or

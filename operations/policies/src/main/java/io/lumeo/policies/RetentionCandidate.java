@@ -4,6 +4,8 @@ import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -46,6 +48,8 @@ public record RetentionCandidate(
     OUT_OF_SCOPE,
     /// Some of its data is known to be wrong or unreadable.
     DAMAGED,
+    /// It has salvaged data, with zeroes or wrong bytes where the source of that was damaged.
+    SALVAGED,
     /// Its store overflowed. Nothing can be read from it.
     INVALID
   }
@@ -72,6 +76,31 @@ public record RetentionCandidate(
     var marked = EnumSet.of(state);
     marked.addAll(states);
     return withStates(marked);
+  }
+
+  /// Returns a copy that is [State#SALVAGED] if `isSalvaged`.
+  public RetentionCandidate markedIfSalvaged(boolean isSalvaged) {
+    return isSalvaged ? marked(State.SALVAGED) : this;
+  }
+
+  /// Returns whether neither a hold nor a state keeps it from being deleted to free space.
+  public boolean isDispensable() {
+    return holds.isEmpty() && Set.of(State.SALVAGED).containsAll(states);
+  }
+
+  /// Returns the newest intact one of a volume's snapshots, if damaged or salvaged ones have
+  /// followed it. No policy deletes it.
+  public static Optional<RetentionCandidate> lastIntact(List<RetentionCandidate> newestFirst) {
+    return newestWithout(Set.of(State.DAMAGED, State.SALVAGED), newestFirst);
+  }
+
+  /// Returns the newest snapshot that has none of some states, unless it is the newest of all.
+  static Optional<RetentionCandidate> newestWithout(
+      Set<State> faults, List<RetentionCandidate> newestFirst) {
+    return newestFirst.stream()
+        .filter(snapshot -> Collections.disjoint(snapshot.states, faults))
+        .findFirst()
+        .filter(snapshot -> !snapshot.equals(newestFirst.getFirst()));
   }
 
   /// Returns whether the snapshot stays readable and unchanged until it is deleted.

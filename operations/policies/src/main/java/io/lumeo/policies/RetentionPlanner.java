@@ -358,16 +358,17 @@ public final class RetentionPlanner {
       }
     }
 
-    /// Damaged snapshots expire like others, or one bad block that they all share would fill the
-    /// pool.
+    /// Damaged and salvaged snapshots expire like others, or one bad block that they all share
+    /// would fill the pool.
     private void keepNewestIntact() {
-      candidates.stream()
-          .map(Candidate::snapshot)
-          .filter(snapshot -> !snapshot.is(RetentionCandidate.State.DAMAGED))
-          .findFirst()
-          .filter(snapshot -> !isKept(snapshot))
-          .filter(_ -> candidates.getFirst().snapshot().is(RetentionCandidate.State.DAMAGED))
-          .ifPresent(snapshot -> keep(snapshot, "all newer snapshots are damaged"));
+      var newestFirst = candidates.stream().map(Candidate::snapshot).toList();
+      // The newest that can be read in full may itself be salvaged.
+      var readable =
+          RetentionCandidate.newestWithout(Set.of(RetentionCandidate.State.DAMAGED), newestFirst);
+      for (var last : List.of(RetentionCandidate.lastIntact(newestFirst), readable)) {
+        last.filter(snapshot -> !isKept(snapshot))
+            .ifPresent(snapshot -> keep(snapshot, "all newer snapshots are damaged"));
+      }
     }
 
     private void keepAllAfterClockJump(List<String> warnings) {

@@ -146,7 +146,7 @@ public final class SnapshotAdmissionChecker {
       Collection<RetentionCandidate> trashed, RetentionPolicy policy) {
     return trashed.stream()
         .filter(snapshot -> policy.id().equals(snapshot.owner()) && snapshot.createdAt() != null)
-        .filter(snapshot -> snapshot.holds().isEmpty() && snapshot.states().isEmpty())
+        .filter(RetentionCandidate::isDispensable)
         .min(Comparator.comparing(SnapshotAdmissionChecker::createdAt))
         .orElse(null);
   }
@@ -159,10 +159,12 @@ public final class SnapshotAdmissionChecker {
             .filter(snapshot -> isPast(snapshot, now) && snapshot.isReliable())
             .sorted(Comparator.comparing(SnapshotAdmissionChecker::createdAt))
             .toList();
+    var lastIntact = RetentionCandidate.lastIntact(own.reversed());
     return own.size() <= policy.minimum()
         ? null
         : own.stream()
-            .filter(snapshot -> snapshot.holds().isEmpty() && snapshot.states().isEmpty())
+            .filter(snapshot -> lastIntact.filter(snapshot::equals).isEmpty())
+            .filter(RetentionCandidate::isDispensable)
             .findFirst()
             .orElse(null);
   }

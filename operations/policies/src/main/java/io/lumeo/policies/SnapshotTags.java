@@ -97,6 +97,13 @@ public final class SnapshotTags {
         || !(snapshot.readOnly() || tags.contains(WRITABLE));
   }
 
+  /// Whether a policy has created a snapshot or copy read-only, and it is complete.
+  public static boolean isCreatedReadOnly(SortedSet<String> tags) {
+    return value(tags, NAME) != null
+        && !tags.contains(WRITABLE)
+        && !VolumeTags.isIncompleteCopy(tags);
+  }
+
   /// Those of `tags` that assign a snapshot to its policy.
   public static SortedSet<String> ownership(SortedSet<String> tags) {
     var own = new TreeSet<>(tags);
@@ -168,6 +175,9 @@ public final class SnapshotTags {
     }
     if (!VolumeDamage.rangesOf(snapshot).isEmpty()) {
       states.add(RetentionCandidate.State.DAMAGED);
+    }
+    if (tags.contains(VolumeTags.SALVAGED)) {
+      states.add(RetentionCandidate.State.SALVAGED);
     }
     var tagged = value(tags, SOURCE_VOLUME);
     var origin = snapshot.origin() == null ? "" : snapshot.origin();

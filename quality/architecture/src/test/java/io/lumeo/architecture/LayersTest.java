@@ -119,7 +119,7 @@ class LayersTest {
               entry(
                   "cluster.master",
                   Set.of("cluster.metadata", "cluster.protocol", "storage", "block")),
-              entry("cluster.erasure", Set.of("cluster.protocol", "block.linux")),
+              entry("cluster.erasure", Set.of("cluster.protocol", "block", "block.linux")),
               entry("cluster.store", Set.of("thin", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.datanode",

@@ -77,6 +77,11 @@ public final class LumeoUpProcess implements AutoCloseable {
     server.awaitEnd();
   }
 
+  /// Sends the server a signal, such as `STOP`.
+  public void signal(String name) {
+    ExternalTool.named("kill").run("-" + name, server.pid()).expectSuccess();
+  }
+
   /// Kills the server with SIGKILL.
   public void kill() {
     server.kill();

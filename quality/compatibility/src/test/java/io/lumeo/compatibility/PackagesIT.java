@@ -107,6 +107,7 @@ class PackagesIT {
     assertThat(bare.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     serves(bare, scratch.resolve("served by the archive"));
     assertThat(home.resolve("native/rocksdb").toFile().list()).hasSize(1);
+    assertThat(home.resolve("native/tls").toFile().list()).hasSize(1);
     assertThat(Files.size(find(home.resolve("lib"), "rocksdbjni-*.jar"))).isLessThan(2 << 20);
     loadsRocksDb(bare, home.resolve("master.yaml"), home.resolve("master.yaml").toString());
   }
@@ -114,7 +115,11 @@ class PackagesIT {
   @Test
   void theSbomAndTheNoticesCoverEveryLibrary() throws IOException {
     var home = unpacked();
-    var query = ".metadata.component, .components[] | .name + \"-\" + .version";
+    var query =
+        """
+        .metadata.component, .components[]
+        | [.name, .version, (.purl // "" | capture("classifier=(?<it>[^&]+)").it)] | join("-")
+        """;
     var components =
         ExternalTool.named("jq")
             .run("-r", query, home.resolve("share/doc/sbom.cdx.json"))
@@ -133,7 +138,12 @@ class PackagesIT {
         .noneMatch(name -> name.matches("(junit|vite).*"));
     assertThat(home.resolve("share/doc/THIRD-PARTY-NOTICES.txt"))
         .content(ISO_8859_1)
-        .contains("info.picocli:picocli", "Apache Ratis", "Meta Platforms", "The LevelDB Authors");
+        .contains(
+            "info.picocli:picocli",
+            "Apache Ratis",
+            "LICENSE.boringssl.txt",
+            "Meta Platforms",
+            "The LevelDB Authors");
   }
 
   @Nightly

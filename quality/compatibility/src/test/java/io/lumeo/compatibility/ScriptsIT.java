@@ -152,9 +152,9 @@ class ScriptsIT {
       assertThat(RepositoryPaths.path(Path.of("app/server/src/main/lumeo", file)))
           .content()
           .doesNotContainPattern(
-              file.matches(".*(command|transfer).*")
-                  ? "TieredStopAtLevel"
-                  : "XX:Tier|AOTReplayTraining");
+              file.matches(".*(common|server).*")
+                  ? "XX:Tier[34e]|AOTReplayTraining"
+                  : "TieredStopAtLevel");
     }
   }
 

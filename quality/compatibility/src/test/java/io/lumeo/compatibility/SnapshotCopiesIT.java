@@ -103,6 +103,53 @@ class SnapshotCopiesIT {
   }
 
   @Test
+  void writesToSnapshotsAndCopiesShowAfterTheyAreReadOnlyAgain() throws IOException {
+    try (var guest = LvmGuest.boot(dir, 200)) {
+      guest.shell(
+          """
+          lvcreate -q -T -L 32M -V 8M -n data vg/pool
+          lvcreate -q -T -L 32M vg/backup
+          lvchange -an vg/backup
+          dd if=/dev/urandom of=/dev/vg/data bs=64k count=8 conv=fsync
+          lvcreate -q -s -pr -n one vg/data
+          dd if=/dev/urandom of=/dev/vg/data bs=64k count=1 conv=fsync
+          lvcreate -q -s -pr -n two vg/data
+          """);
+      var copier =
+          new SnapshotCopier(guest.system, guest.system, (_, change) -> guest.apply(change));
+      for (var name : List.of("one", "two")) {
+        copier.copy(
+            new SnapshotCopyRequest(
+                guest.uuid(name), guest.uuid("backup"), "copy-" + name, none(), "b"),
+            ProgressMonitor.none());
+      }
+
+      for (var name : List.of("one", "copy-one")) {
+        assertThat(guest.system.wasWritten(guest.uuid(name))).as(name).isFalse();
+        guest.shell(
+            """
+            lvchange -prw vg/%1$s; lvchange -ay -K vg/%1$s
+            dd if=/dev/urandom of=/dev/vg/%1$s bs=4k count=1 seek=20 conv=fsync
+            lvchange -an vg/%1$s; lvchange -pr vg/%1$s
+            """,
+            name);
+        assertThat(guest.system.wasWritten(guest.uuid(name))).as(name).isTrue();
+      }
+      assertThat(guest.system.wasWritten(guest.uuid("two"))).isFalse();
+      assertThat(guest.system.wasWritten(guest.uuid("copy-two"))).isFalse();
+      assertThat(guest.output("dmsetup ls")).doesNotContain("vg-backup");
+
+      // A merge changes the mark after it, even if it has to wait for the volume.
+      var mark = new TreeSet<>(List.of(VolumeTags.SALVAGED));
+      guest.apply(new Change.SetTags(guest.uuid("data"), mark, none()));
+      guest.shell("mkfs.ext4 -qF /dev/vg/data; mkdir /run/data; mount /dev/vg/data /run/data");
+      guest.apply(new Change.RollBack(guest.uuid("data"), guest.uuid("two"), true, "before"));
+      guest.shell("umount /run/data; lvchange --refresh vg/data");
+      assertThat(guest.output("lvs --noheadings -o lv_name @lumeo.salvaged")).isEqualTo("before");
+    }
+  }
+
+  @Test
   void anInactivePoolAndAMountedBaseCanBeVerified() throws IOException {
     try (var guest = LvmGuest.boot(dir, 200)) {
       guest.rig.loadLoop();

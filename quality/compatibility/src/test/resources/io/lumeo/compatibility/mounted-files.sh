@@ -148,6 +148,32 @@ outages() {
   fusermount3 -u m
   wait "$server"
 
+  # A killed caller ends during the outage, and a killed writer leaves the old file.
+  mounted
+  mkfifo input
+  cat input >m/old &
+  writer=$!
+  exec 4>input
+  cat large >&4
+  cluster stop
+  cat large large large >&4 2>/dev/null &
+  local feeder=$!
+  exec 4>&-
+  stat m/unknown &
+  reader=$!
+  waits
+  for killed in "$reader" "$writer"; do
+    until grep -q 'request_wait_answer\|fuse' "/proc/$killed/wchan"; do sleep 0.1; done
+  done
+  kill "$reader" "$writer"
+  for killed in "$reader" "$writer" "$feeder"; do
+    if wait "$killed"; then false; fi
+  done
+  cluster start
+  cmp large m/old
+  fusermount3 -u m
+  wait "$server"
+
   for release in kill umount; do
     mounted
     cluster stop

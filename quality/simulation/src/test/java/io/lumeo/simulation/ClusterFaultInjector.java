@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.testing.SimulatedNetwork;
 import io.lumeo.testing.SimulatedPort;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -185,11 +186,12 @@ final class ClusterFaultInjector {
   private void redeliver(
       PeerIdentity from, String to, ClusterRequest<?> request, RpcHandler service) {
     var loop = cluster.loop(to);
+    var duplicate = SimulatedNetwork.copy(request);
     loop.schedule(
         randomDuration(),
         () -> {
           if (!stopped) {
-            var reply = service.handle(from, request);
+            var reply = service.handle(from, duplicate);
             trace.message(
                 new PeerIdentity(from.role(), "delayed duplicate of " + from.id()),
                 to,

@@ -6,6 +6,7 @@ import static io.lumeo.simulation.SimulatedCluster.filled;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
@@ -80,7 +81,7 @@ class DatanodeSettingsTest {
   /// Fills the volume with twos, in both ways in which a client asks for durability.
   private static void writeAndFlush(ClusterScenario story) throws ClusterException {
     var block = MemorySegment.ofArray(filled(story.blockBytes, 2));
-    story.cluster.await(story.volume.writeThroughUnlessAsync(0, block));
+    story.cluster.await(story.volume.writeThroughUnlessAsync(0, Payload.of(block)));
     story.cluster.write(story.volume, story.blockBytes, story.extentBytes - story.blockBytes, 2);
     story.cluster.await(story.volume.flushUnlessAsync());
   }

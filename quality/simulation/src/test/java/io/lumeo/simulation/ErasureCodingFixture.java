@@ -2,9 +2,11 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.files.DamagedFileRange;
+import io.lumeo.cluster.files.FileSpanData;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -79,7 +81,7 @@ final class ErasureCodingFixture {
             client
                 .newUpload(path)
                 .finish(
-                    MemorySegment.ofArray(bytes),
+                    FileSpanData.of(Payload.copyOf(MemorySegment.ofArray(bytes)), GEOMETRY),
                     new RedundancyPolicy(3, coding),
                     "",
                     content ->

@@ -4,8 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.files.DamagedFileRange;
+import io.lumeo.cluster.files.FileSpanData;
 import io.lumeo.cluster.files.PendingUpload;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
@@ -124,7 +126,9 @@ class FilesTest {
     cluster.run(Duration.ofMinutes(3));
 
     assertThat(totals()).extracting("uploads", "segments").containsExactly(1L, 1L);
-    var none = MemorySegment.ofArray(new byte[0]);
+    var none =
+        FileSpanData.of(
+            Payload.copyOf(MemorySegment.ofArray(new byte[0])), cluster.shape.geometry());
     cluster.await(
         clients.on(
             ONE,
@@ -311,7 +315,9 @@ class FilesTest {
             gateway,
             client -> {
               var draft = client.newUpload("");
-              var span = MemorySegment.ofArray(bytes);
+              var span =
+                  FileSpanData.of(
+                      Payload.copyOf(MemorySegment.ofArray(bytes)), cluster.shape.geometry());
               return draft.append(span, RedundancyPolicy.DEFAULT).thenApply(_ -> draft);
             }));
   }

@@ -9,6 +9,9 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoQueue.Direction;
+import io.lumeo.block.aio.IoResult;
 import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.protocol.Ack;
@@ -33,18 +36,22 @@ import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -355,6 +362,51 @@ class GatewayNbdExportsTest {
         assertThat(read(destination, 0, BLOCK)).isEqualTo(filled(BLOCK, 2));
       }
     });
+  }
+
+  @Test
+  void submittedRequestsCompleteOnTheirQueueWithoutABlockingCall() throws Exception {
+    var attached = new AtomicReference<BlockDevice>();
+    beside(() -> attached.set(cluster.gateway("gateway-1").attach("data")));
+    var written = MemorySegment.ofArray(filled(2 * BLOCK, 7));
+    var found = MemorySegment.ofArray(filled(4 * BLOCK, 9));
+
+    assertThat(submit(attached.get(), Direction.WRITE, EXTENT - BLOCK, written).isDone()).isTrue();
+    written.fill((byte) 8); // the gateway has its own copy
+    assertThat(submit(attached.get(), Direction.READ, EXTENT - 2 * BLOCK, found).isDone()).isTrue();
+
+    var expected = new byte[4 * BLOCK];
+    Arrays.fill(expected, BLOCK, 3 * BLOCK, (byte) 7);
+    assertThat(found.toArray(ValueLayout.JAVA_BYTE)).isEqualTo(expected);
+    assertThat(submit(attached.get(), Direction.READ, 3 * EXTENT, found).failure())
+        .isInstanceOf(StorageException.OutOfRange.class);
+
+    List.of("datanode-1", "datanode-2", "datanode-3").forEach(cluster::kill);
+    var outage = new CompletableFuture<IoResult>();
+    attached.get().submit(Direction.READ, EXTENT, found, new InlineQueue(), outage::complete);
+    cluster.run(Duration.ofMinutes(3));
+    assertThatThrownBy(outage.resultNow()::needsRepeat).hasMessageContaining("no replica");
+  }
+
+  /// Runs on the thread that moves the cluster's clock, where a blocking call would never return.
+  private IoResult submit(BlockDevice device, Direction direction, long offset, MemorySegment data)
+      throws IOException {
+    var result = new CompletableFuture<IoResult>();
+    device.submit(direction, offset, data, new InlineQueue(), result::complete);
+    return cluster.await(result);
+  }
+
+  private static final class InlineQueue implements IoQueue {
+    @Override
+    public void execute(Runnable task) {
+      task.run();
+    }
+
+    @Override
+    public void submit(
+        Direction direction, int descriptor, long offset, MemorySegment pages, LongConsumer done) {
+      throw new AssertionError("a gateway has no disk");
+    }
   }
 
   @Test

@@ -153,7 +153,7 @@ final class PlantedFaults {
               "a resync keeps blocks that were trimmed on the source",
               new Edit(
                   "datanode/ResyncRound",
-                  "return change(block, () -> punch(block));",
+                  "return change(single, () -> punch(single));",
                   "return FutureCombinators.done();")),
           fault(
               "resync",

@@ -295,6 +295,17 @@ final class SimulatedCluster {
     return (Gateway) requireNonNull(services.get(name), name);
   }
 
+  Datanode.Settings settings(String datanode) {
+    return new Datanode.Settings(
+        datanode,
+        datanode,
+        host(datanode),
+        zone(datanode),
+        masterAddresses(),
+        shape.geometry(),
+        timings);
+  }
+
   /// The disks of a datanode; none for other processes.
   List<MemoryExtentStore> stores(String name) {
     return disks.getOrDefault(name, List.of()).stream()
@@ -534,9 +545,7 @@ final class SimulatedCluster {
                 IntStream.range(0, shape.disks() + (shape.tierBytes() > 0 ? 1 : 0))
                     .mapToObj(this::emptyDisk)
                     .toList());
-    var settings =
-        new Datanode.Settings(
-            name, address, host(name), zone(name), masterAddresses(), shape.geometry(), timings);
+    var settings = settings(name).withAddress(address);
     var datanode =
         new Datanode(
             loop,

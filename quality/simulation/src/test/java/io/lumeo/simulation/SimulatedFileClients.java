@@ -3,7 +3,9 @@ package io.lumeo.simulation;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.files.AsyncFileClient;
+import io.lumeo.cluster.files.FileSpanData;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -78,12 +80,17 @@ final class SimulatedFileClients {
           CompletableFuture<?> earlier = completedFuture(Ack.OK);
           CompletableFuture<?> appended = earlier;
           for (int at = 0; at + spanBytes <= bytes.length; at += spanBytes) {
-            var span = all.asSlice(at, spanBytes);
+            var span =
+                FileSpanData.of(
+                    Payload.copyOf(all.asSlice(at, spanBytes)), cluster.shape.geometry());
             var next = earlier.thenCompose(_ -> draft.append(span, kept));
             earlier = appended;
             appended = next;
           }
-          var last = all.asSlice(bytes.length - bytes.length % spanBytes);
+          var last =
+              FileSpanData.of(
+                  Payload.copyOf(all.asSlice(bytes.length - bytes.length % spanBytes)),
+                  cluster.shape.geometry());
           return earlier
               .thenCompose(_ -> draft.finish(last, kept, etag(bytes), change))
               .exceptionallyCompose(why -> draft.discard().thenCompose(_ -> failedFuture(why)));
@@ -100,9 +107,9 @@ final class SimulatedFileClients {
                 .thenApply(SimulatedFileClients::join));
   }
 
-  static byte[] join(List<ByteBuffer> parts) {
-    var joined = ByteBuffer.allocate(parts.stream().mapToInt(ByteBuffer::remaining).sum());
-    parts.forEach(joined::put);
+  static byte[] join(List<Payload> parts) {
+    var joined = ByteBuffer.allocate((int) parts.stream().mapToLong(Payload::byteSize).sum());
+    parts.forEach(part -> joined.put(part.moveToHeap().asByteBuffer()));
     return joined.array();
   }
 

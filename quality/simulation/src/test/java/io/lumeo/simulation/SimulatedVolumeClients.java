@@ -1,5 +1,6 @@
 package io.lumeo.simulation;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -214,13 +215,14 @@ final class SimulatedVolumeClients {
   private CompletableFuture<?> write(Client client, int offset, int length, boolean through) {
     byte value = (byte) (1 + writes++ % 255);
     var write = models.of(client.uuid()).write(client.epoch(), offset, length, value);
-    var data = MemorySegment.ofArray(SimulatedCluster.filled(length, value));
+    var data = Payload.copyOf(MemorySegment.ofArray(SimulatedCluster.filled(length, value)));
     var result = client.volume.write(offset, data, through);
     track(
         client,
         () -> "write %d to %d+%d%s".formatted(value, offset, length, through ? " through" : ""),
         result,
         _ -> {
+          data.release();
           write.succeeded(through);
           if (through) {
             checkDurable(client);

@@ -256,6 +256,15 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
+  /// Accepts native memory, as a file does. The disk's own cache can still lose the write.
+  @Override
+  public boolean tryWriteUncached(long offset, MemorySegment source) throws IOException {
+    if (source.isNative()) {
+      write(offset, source);
+    }
+    return source.isNative();
+  }
+
   @Override
   public void flush() throws IOException {
     meetFault(DiskFault.Operation.FLUSH, 0, 0);

@@ -107,7 +107,7 @@ final class InMemoryPlanBuilder extends PlanBuilder<InMemoryPlanner.Effect, InMe
         () -> store.volumes.remove(uuid));
   }
 
-  private InMemoryPlanBuilder step(Message title, Runnable action) {
+  InMemoryPlanBuilder step(Message title, Runnable action) {
     return addStep(new InMemoryPlanner.Effect(title.text(), action), title, List.of(), List.of());
   }
 }

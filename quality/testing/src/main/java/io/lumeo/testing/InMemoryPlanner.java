@@ -271,29 +271,27 @@ final class InMemoryPlanner {
     if (!volume.uuid.equals(snapshot.origin) || snapshot.isInvalid()) {
       throw new Refused("%s cannot replace %s".formatted(snapshot.name, volume.name));
     }
-    var effects = new ArrayList<Effect>();
     var safety = change.safetySnapshot();
     if (safety != null) {
       var naming = builder.newSnapshot(volume.uuid, safety, List.of());
-      effects.add(
-          new Effect(
-              "keep what %s holds now".formatted(volume.name),
-              () ->
-                  add(volume, naming, snapshot.kind, snapshot.pool).storeBytes =
-                      snapshot.storeBytes));
+      builder.step(
+          Message.verbatim("keep what %s holds now".formatted(volume.name)),
+          () -> add(volume, naming, snapshot.kind, snapshot.pool).storeBytes = snapshot.storeBytes);
     }
-    effects.add(
-        new Effect(
-            "merge %s into %s".formatted(snapshot.name, volume.name),
-            () -> {
-              volume.fileSystemUsed = snapshot.fileSystemUsed;
-              volume.mappedBytes = snapshot.mappedBytes;
-              volume.blocks = new InMemoryVolumeBlocks(snapshot.blocks);
-              if (!change.keepSnapshot()) {
-                store.volumes.remove(snapshot.uuid);
-              }
-            }));
-    return new Draft(volume.group, effects);
+    builder.rollBackInPlace(
+        change,
+        () ->
+            builder.step(
+                Message.verbatim("merge %s into %s".formatted(snapshot.name, volume.name)),
+                () -> {
+                  volume.fileSystemUsed = snapshot.fileSystemUsed;
+                  volume.mappedBytes = snapshot.mappedBytes;
+                  volume.blocks = new InMemoryVolumeBlocks(snapshot.blocks);
+                  if (!change.keepSnapshot()) {
+                    store.volumes.remove(snapshot.uuid);
+                  }
+                }));
+    return builder.draft();
   }
 
   // --- growth

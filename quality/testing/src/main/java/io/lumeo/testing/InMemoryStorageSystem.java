@@ -26,6 +26,7 @@ import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -448,6 +449,16 @@ public final class InMemoryStorageSystem
   public synchronized List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
     failToRead();
     return known(snapshot).blocks.inherited();
+  }
+
+  @Override
+  public synchronized boolean wasWritten(String snapshot) throws StorageException {
+    var content = known(snapshot);
+    return VolumeTags.copySourceIn(content.tags).isEmpty()
+        && !content
+            .blocks
+            .inherited()
+            .equals(content.blocks.since(new InMemoryVolumeBlocks()).written());
   }
 
   /// Damages the block at a byte offset of a volume without a write.

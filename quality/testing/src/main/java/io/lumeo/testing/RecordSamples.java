@@ -2,6 +2,7 @@ package io.lumeo.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -51,6 +52,7 @@ public final class RecordSamples {
           Map.entry(Duration.class, List.of(Duration.ofMinutes(90))),
           Map.entry(
               MemorySegment.class, List.of(MemorySegment.ofArray(new byte[] {1, 2, 3}).asSlice(1))),
+          Map.entry(Payload.class, List.of(Payload.of(MemorySegment.ofArray(new byte[] {4, 5})))),
           Map.entry(
               PropertyValues.class,
               List.of(

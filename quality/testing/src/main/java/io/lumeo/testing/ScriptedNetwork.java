@@ -13,7 +13,8 @@ import java.util.concurrent.CompletableFuture;
 /// thread-safe.
 public final class ScriptedNetwork implements RpcTransport {
   /// A request that was sent, and its pending reply.
-  public record Call(String address, ClusterRequest<?> request, CompletableFuture<Record> reply) {
+  public record Call(
+      String address, boolean bulk, ClusterRequest<?> request, CompletableFuture<Record> reply) {
     public void answer(Record value) {
       reply.complete(value);
     }
@@ -23,16 +24,29 @@ public final class ScriptedNetwork implements RpcTransport {
     }
   }
 
-  private final ArrayDeque<Call> calls = new ArrayDeque<>();
+  private final ArrayDeque<Call> calls;
+  private final boolean bulk;
 
-  public ScriptedNetwork() {}
+  public ScriptedNetwork() {
+    this(new ArrayDeque<>(), false);
+  }
+
+  private ScriptedNetwork(ArrayDeque<Call> calls, boolean bulk) {
+    this.calls = calls;
+    this.bulk = bulk;
+  }
+
+  @Override
+  public RpcTransport bulk() {
+    return new ScriptedNetwork(calls, true);
+  }
 
   @Override
   @SuppressWarnings("unchecked") // the test answers with the request's type of reply
   public <R extends Record> CompletableFuture<R> call(
       String address, ClusterRequest<R> request, Duration timeout) {
     var reply = new CompletableFuture<Record>();
-    calls.add(new Call(address, request, reply));
+    calls.add(new Call(address, bulk, request, reply));
     return (CompletableFuture<R>) reply;
   }
 

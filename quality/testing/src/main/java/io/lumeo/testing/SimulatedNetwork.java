@@ -1,5 +1,6 @@
 package io.lumeo.testing;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -19,6 +20,9 @@ import java.util.function.BiConsumer;
 
 /// A network between [SimulatedEventLoop]s that can cut links in one direction, limit their
 /// bandwidth, and lose, delay, repeat and reorder messages. Not thread-safe.
+///
+/// It copies and releases payloads when the real transport may, so that a process that uses one too
+/// long fails.
 public final class SimulatedNetwork {
   private record Listener(SimulatedEventLoop loop, RpcHandler service) {}
 
@@ -108,7 +112,20 @@ public final class SimulatedNetwork {
       Duration timeout) {
     var to = connection.to();
     var result = new CompletableFuture<R>();
-    var timer = loop.schedule(timeout, () -> result.completeExceptionally(unreachable(to)));
+    var sent = copy(request);
+    Runnable checkOwner =
+        () -> {
+          if (!result.isDone()) {
+            var _ = payload(request).segment(); // the caller must still own it
+          }
+        };
+    var timer =
+        loop.schedule(
+            timeout,
+            () -> {
+              checkOwner.run();
+              result.completeExceptionally(unreachable(to));
+            });
     BiConsumer<Long, Runnable> reply =
         (bytes, completion) ->
             transmit(
@@ -117,6 +134,7 @@ public final class SimulatedNetwork {
                 () ->
                     loop.execute(() -> {
                       timer.cancel();
+                      checkOwner.run();
                       completion.run();
                     }));
     var listener = listeners.get(to);
@@ -128,28 +146,58 @@ public final class SimulatedNetwork {
             reply.accept(0L, () -> result.completeExceptionally(unreachable(to)));
             return;
           }
+          var received = copy(sent);
           listener
               .loop()
               .execute(() ->
                   listener
                       .loop()
                       .onComplete(
-                          listener.service().handle(peer, request),
-                          value ->
-                              reply.accept(payloadBytes(value), () -> result.complete((R) value)),
-                          failure ->
-                              reply.accept(0L, () -> result.completeExceptionally(failure))));
+                          listener.service().handle(peer, received),
+                          value -> {
+                            payload(received).release();
+                            var answer = (R) copy(value);
+                            payload(value).release();
+                            reply.accept(payloadBytes(answer), () -> result.complete(answer));
+                          },
+                          failure -> {
+                            payload(received).release();
+                            reply.accept(0L, () -> result.completeExceptionally(failure));
+                          }));
         });
     return result;
   }
 
-  private static long payloadBytes(Object message) {
+  /// Returns a message whose payload, if any, is a copy that the caller owns.
+  @SuppressWarnings("unchecked") // each case keeps the type
+  public static <T> T copy(T message) {
     return switch (message) {
-      case DatanodeRequest.Write write -> write.data().byteSize();
-      case DatanodeRequest.DataReply(var bytes) -> bytes.byteSize();
-      case DatanodeRequest.Echo(var payload) -> payload.byteSize();
-      default -> 0;
+      case DatanodeRequest.Write it ->
+          (T)
+              new DatanodeRequest.Write(
+                  it.pid(),
+                  it.generation(),
+                  it.sequence(),
+                  it.offset(),
+                  Payload.copyOf(it.data().segment()),
+                  it.flush());
+      case DatanodeRequest.DataReply(var bytes) ->
+          (T) new DatanodeRequest.DataReply(Payload.copyOf(bytes.segment()));
+      default -> message;
     };
+  }
+
+  private static Payload payload(Object message) {
+    return switch (message) {
+      case DatanodeRequest.Write write -> write.data();
+      case DatanodeRequest.DataReply(var bytes) -> bytes;
+      case DatanodeRequest.Echo(var bytes) -> Payload.of(bytes);
+      default -> Payload.EMPTY;
+    };
+  }
+
+  private static long payloadBytes(Object message) {
+    return payload(message).byteSize();
   }
 
   private void transmit(Connection connection, long bytes, Runnable arrival) {

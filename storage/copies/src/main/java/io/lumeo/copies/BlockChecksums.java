@@ -58,7 +58,7 @@ public final class BlockChecksums implements Closeable {
   public static void forget(
       Path state, StorageSystem system, Volume volume, List<VolumeRange> ranges)
       throws IOException {
-    if (ranges.isEmpty() || Files.notExists(fileOf(state, volume))) {
+    if (ranges.isEmpty() || !exist(state, volume)) {
       return;
     }
     try (var open = open(state, system, volume)) {
@@ -71,6 +71,11 @@ public final class BlockChecksums implements Closeable {
         }
       }
     }
+  }
+
+  /// Whether any checksums have been recorded for a volume's pool.
+  static boolean exist(Path state, Volume volume) {
+    return Files.exists(fileOf(state, volume));
   }
 
   /// Opens the checksums of a volume's pool, and reads the volume's mappings.
@@ -93,6 +98,16 @@ public final class BlockChecksums implements Closeable {
 
   /// The units within some ranges that have data and no checksum.
   List<VolumeRange> unrecorded(List<VolumeRange> ranges) throws IOException {
+    return units(ranges, false);
+  }
+
+  /// The parts of some ranges that have a checksum.
+  List<VolumeRange> recorded(List<VolumeRange> ranges) throws IOException {
+    return VolumeRange.intersect(ranges, units(ranges, true));
+  }
+
+  private List<VolumeRange> units(List<VolumeRange> ranges, boolean haveChecksum)
+      throws IOException {
     var found = new ArrayList<VolumeRange>();
     for (var range : ranges) {
       for (long at = range.offset() / UNIT_BYTES * UNIT_BYTES; at < range.end(); at += UNIT_BYTES) {
@@ -100,7 +115,8 @@ public final class BlockChecksums implements Closeable {
         long dataUnit = mapping.getLong();
         long generation = mapping.getLong();
         var entry = read(checksums, dataUnit, Long.BYTES);
-        if (generation != 0 && seal(entry.getInt(), at, generation) != entry.getInt()) {
+        if (generation != 0
+            && (seal(entry.getInt(), at, generation) == entry.getInt()) == haveChecksum) {
           found.add(new VolumeRange(at, UNIT_BYTES));
         }
       }

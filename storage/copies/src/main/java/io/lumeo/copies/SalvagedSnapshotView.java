@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class SalvagedSnapshotView extends ForwardingStorageSystem {
   private static final int PAGE_BYTES = 4096;
 
+  /// Tells the added snapshot from a stored one with salvaged data. No transfer passes it on.
+  private static final String ADDED = "lumeo.salvaging";
+
   private final Volume damaged;
   private final Volume salvaged;
   private final AtomicReference<List<VolumeRange>> unreadable = new AtomicReference<>(List.of());
@@ -46,7 +49,14 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
                     .toString())
             .withName(damaged.name() + "-salvaged")
             .withAttributes(withoutAliasOrDamage)
-            .withTags(VolumeTags.withInherited(List.of(VolumeTags.SALVAGED), damaged.tags()));
+            .withTags(
+                VolumeTags.withInherited(List.of(VolumeTags.SALVAGED, ADDED), damaged.tags()));
+  }
+
+  /// Whether a snapshot exists only in such a view. It cannot be held or marked, and may read
+  /// differently next time.
+  public static boolean isAdded(Volume snapshot) {
+    return snapshot.tags().contains(ADDED);
   }
 
   /// The added snapshot.

@@ -305,7 +305,7 @@ public final class SnapshotCopier {
           proposal.existing().isPresent()
               ? verifyExisting(new SnapshotCopyPair(proposal.snapshot(), proposal.existing().get()))
               : create(proposal, sourceInventory, targetInventory);
-      if (copied.isPresent() && !proposal.snapshot().tags().contains(VolumeTags.SALVAGED)) {
+      if (copied.isPresent() && !SalvagedSnapshotView.isAdded(proposal.snapshot())) {
         releaseOlderHolds(request, sourceInventory);
       }
       return copied;
@@ -383,14 +383,12 @@ public final class SnapshotCopier {
       }
       targetSpace.check(proposal.delta().written());
       var tags = sectors.addTo(request.tags());
-      for (var tag :
-          List.of(VolumeTags.SALVAGED, VolumeTags.CRASH_CONSISTENT, VolumeTags.FREEZE_FAILED)) {
+      for (var tag : List.of(VolumeTags.CRASH_CONSISTENT, VolumeTags.FREEZE_FAILED)) {
         if (proposal.snapshot().tags().contains(tag)) {
           tags.add(tag);
         }
       }
-      VolumeTags.luksHeaderBytesIn(proposal.snapshot().tags())
-          .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
+      tags.addAll(VolumeTags.ofContent(proposal.snapshot().tags()));
       return begin(beginCopyChange(request, proposal, tags));
     }
 
@@ -479,7 +477,7 @@ public final class SnapshotCopier {
       boolean isUnresumable =
           !kept.equals(Optional.of(copy.uuid()))
               && (isCopyOf(copy, request.snapshot())
-                  || proposal.snapshot().tags().contains(VolumeTags.SALVAGED)
+                  || SalvagedSnapshotView.isAdded(proposal.snapshot())
                   || VolumeTags.copySourceIn(copy.tags())
                       .flatMap(sourceInventory::volume)
                       .isEmpty());
@@ -535,7 +533,7 @@ public final class SnapshotCopier {
 
   private void hold(Volume snapshot, String holder) throws StorageException {
     var tag = VolumeTags.hold(holder);
-    if (!snapshot.tags().contains(tag) && !snapshot.tags().contains(VolumeTags.SALVAGED)) {
+    if (!snapshot.tags().contains(tag) && !SalvagedSnapshotView.isAdded(snapshot)) {
       changeHold(
           snapshot,
           new Change.SetTags(snapshot.uuid(), new TreeSet<>(List.of(tag)), new TreeSet<>()));

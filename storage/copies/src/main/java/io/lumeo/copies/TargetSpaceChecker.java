@@ -24,16 +24,31 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   ///
   /// @throws OutOfSpace if the extents do not fit
   public void check(List<VolumeRange> extents) throws StorageException {
-    if (requiredBytes(extents) > pool.dataCapacity().freeBytes()) {
-      check(extents, system.inventory().pool(pool.uuid()).orElse(pool).dataCapacity());
+    check(requiredBytes(extents));
+  }
+
+  /// Like [#check(List)], for a number of bytes.
+  public void check(long requiredBytes) throws StorageException {
+    if (requiredBytes > pool.dataCapacity().freeBytes()) {
+      check(requiredBytes, system.inventory().pool(pool.uuid()).orElse(pool).dataCapacity());
     }
+  }
+
+  /// The pool's current free space.
+  public long freeBytes() throws StorageException {
+    return currentPool().dataCapacity().freeBytes();
+  }
+
+  /// The space that the extents take in the pool.
+  public long requiredBytes(List<VolumeRange> extents) {
+    return VolumeRange.coveredBytes(extents, pool.unitBytes());
   }
 
   /// Checks the extents against the current free space.
   ///
   /// @throws OutOfSpace if they do not fit
   public void checkNow(List<VolumeRange> extents) throws StorageException {
-    check(extents, currentPool().dataCapacity());
+    check(requiredBytes(extents), currentPool().dataCapacity());
   }
 
   /// Checks the first step of a stream whose data may lie anywhere in `rest`, and returns the bytes
@@ -46,7 +61,7 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
         Math.min(
             rest.lengthBytes(), Math.clamp(data.freeBytes() / 16, MIN_STEP_BYTES, MAX_STEP_BYTES));
     if (requiredBytes(List.of(new VolumeRange(rest.offset(), stepBytes))) > data.freeBytes()) {
-      check(List.of(rest), data); // fails with what all of it may need
+      check(requiredBytes(List.of(rest)), data); // fails with what all of it may need
     }
     return stepBytes;
   }
@@ -85,12 +100,7 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
         .orElse(pool);
   }
 
-  private long requiredBytes(List<VolumeRange> extents) {
-    return VolumeRange.coveredBytes(extents, pool.unitBytes());
-  }
-
-  private void check(List<VolumeRange> extents, SpaceUsage data) throws OutOfSpace {
-    long requiredBytes = requiredBytes(extents);
+  private void check(long requiredBytes, SpaceUsage data) throws OutOfSpace {
     long missing = requiredBytes - data.freeBytes();
     if (missing > 0) {
       throw new OutOfSpace(

@@ -6,14 +6,13 @@ import io.lumeo.block.StorageException;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -85,11 +84,7 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
   }
 
   private static boolean lacksChecksums(Inventory inventory, Volume snapshot) {
-    return inventory
-        .pool(snapshot.pool())
-        .filter(pool ->
-            pool.supports(StorageCapability.SCRUB) && !pool.supports(StorageCapability.REPAIR_DATA))
-        .isPresent();
+    return inventory.pool(snapshot.pool()).filter(Pool::lacksChecksums).isPresent();
   }
 
   /// Runs a backup or a copy on a view of its source, and marks the damage that it finds.
@@ -106,7 +101,7 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
       SnapshotCopier.ChangeApplier applier,
       Operation<T> transfer)
       throws StorageException {
-    if (snapshot.tags().contains(VolumeTags.SALVAGED)) {
+    if (SalvagedSnapshotView.isAdded(snapshot)) {
       return transfer.apply(system);
     }
     if (!lacksChecksums(inventory, snapshot)) {

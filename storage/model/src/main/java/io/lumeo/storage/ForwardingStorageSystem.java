@@ -196,6 +196,11 @@ public abstract class ForwardingStorageSystem
   }
 
   @Override
+  public boolean wasWritten(String snapshot) throws StorageException {
+    return forward(target -> target.data().wasWritten(snapshot));
+  }
+
+  @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageException {
     return forward(target -> target.data().open(volume, parts, writable));

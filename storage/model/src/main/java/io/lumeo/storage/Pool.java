@@ -184,4 +184,9 @@ public record Pool(
   public boolean supports(StorageCapability capability) {
     return capabilities.contains(capability);
   }
+
+  /// Whether the pool can return damaged data without an error, as LVM does.
+  public boolean lacksChecksums() {
+    return supports(StorageCapability.SCRUB) && !supports(StorageCapability.REPAIR_DATA);
+  }
 }

@@ -53,6 +53,15 @@ public interface VolumeDataAccess {
     return List.of();
   }
 
+  /// Whether the mappings of a thin snapshot or copy show that it was written to when it was
+  /// complete, even if it is read-only again. False on a system whose snapshots cannot be made
+  /// writable.
+  ///
+  /// @param snapshot its UUID
+  default boolean wasWritten(String snapshot) throws StorageException {
+    return false;
+  }
+
   /// The logical sector size of a pool's volumes, in bytes.
   ///
   /// @param pool its uuid

@@ -189,6 +189,7 @@ class PropertyCommandsTest {
   }
 
   @Test
+  @Slow // runs qemu-img
   void aQuotaBelowTheUsageCausesAWarning() throws IOException {
     var image = Files.writeString(directory.resolve("image.raw"), "x".repeat(2 << 20));
     run("volume import demo:full " + image);

@@ -229,7 +229,7 @@ public record VolumeView(
       boolean isEncrypted) {
     static Content of(Volume volume) {
       var found = volume.fileSystem();
-      boolean isEncryptedByClients = VolumeTags.isEncrypted(volume.tags());
+      boolean isEncryptedByClients = VolumeTags.isListedAsEncrypted(volume.tags());
       if (found == null) {
         return new Content(
             null,

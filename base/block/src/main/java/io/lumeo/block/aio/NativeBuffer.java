@@ -1,5 +1,6 @@
 package io.lumeo.block.aio;
 
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -9,6 +10,9 @@ import java.nio.ByteBuffer;
 /// It uses an automatic arena, so passing the segment to native code needs no reference counting,
 /// and the garbage collector frees a leaked buffer.
 public final class NativeBuffer {
+  /// A multiple of the page size of every supported kernel.
+  private static final long LARGEST_PAGE_BYTES = 64 << 10;
+
   private final MemorySegment segment;
   private final ByteBuffer bytes;
 
@@ -33,5 +37,15 @@ public final class NativeBuffer {
   /// the next call.
   public ByteBuffer bytes(int from, int to) {
     return bytes.limit(to).position(from);
+  }
+
+  /// Returns its whole pages to the system now, because a collection may be far off. Its content is
+  /// undefined afterwards.
+  void discard() {
+    long skipped = -segment.address() & (LARGEST_PAGE_BYTES - 1);
+    long lengthBytes = (segment.byteSize() - skipped) & -LARGEST_PAGE_BYTES;
+    if (lengthBytes > 0) {
+      var _ = LinuxSyscalls.discardMemory(slice(skipped, lengthBytes)); // else the collection does
+    }
   }
 }

@@ -63,6 +63,11 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
     }
   }
 
+  /// Whether its process is known to be stopped by a signal, such as `SIGSTOP`.
+  public boolean isStopped() {
+    return pid > 0 && status(pid).filter(fields -> fields.getFirst().equals("T")).isPresent();
+  }
+
   /// Whether the two may describe the same client. A server in a container cannot see the process
   /// of a guest outside it. The scope is then only the server's own, and changes when it restarts.
   boolean isIndistinguishableFrom(HolderLifetime other) {

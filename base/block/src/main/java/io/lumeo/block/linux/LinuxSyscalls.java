@@ -12,6 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.lang.ref.Reference;
 
 /// Bindings to the Linux system calls that file devices and NBD devices need.
 ///
@@ -64,6 +65,7 @@ public final class LinuxSyscalls {
   private static final long STATX_DIO_OFFSET_ALIGN_OFFSET = 156;
   private static final int STATX_DIOALIGN = 0x2000;
   private static final int AT_EMPTY_PATH = 0x1000;
+  private static final int MADV_DONTNEED = 4;
   private static final int RWF_DSYNC = 2;
   private static final int RWF_NOWAIT = 8;
   private static final int PR_SET_IO_FLUSHER = 57;
@@ -106,9 +108,11 @@ public final class LinuxSyscalls {
   private static final MemorySegment CLOSE = find("close");
   private static final MemorySegment DUP3 = find("dup3");
   private static final MemorySegment FDATASYNC = find("fdatasync");
+  private static final MemorySegment SYNC_FILE_RANGE = find("sync_file_range");
   private static final MemorySegment FTRUNCATE = find("ftruncate");
   private static final MemorySegment FALLOCATE = find("fallocate");
   private static final MemorySegment FADVISE = find("posix_fadvise");
+  private static final MemorySegment MADVISE = find("madvise");
   private static final MemorySegment LSEEK = find("lseek");
   private static final MemorySegment SYSCALL = find("syscall");
   private static final MemorySegment FLOCK = find("flock");
@@ -268,10 +272,22 @@ public final class LinuxSyscalls {
     return call(FDATASYNC, descriptor, 0, 0, 0);
   }
 
-  /// Waits for a file's running writeback, and starts that of its dirty pages.
-  public static int startWriteback(int descriptor) {
-    int flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
-    return call(find("sync_file_range"), descriptor, 0, 0, flags);
+  /// Starts the writeback of a file's dirty pages.
+  ///
+  /// @param awaitsRunning whether to wait for the running writeback first. That reports its errors,
+  ///   which a later [#fdatasync] of this descriptor then does not
+  public static int startWriteback(int descriptor, boolean awaitsRunning) {
+    int flags = SYNC_FILE_RANGE_WRITE | (awaitsRunning ? SYNC_FILE_RANGE_WAIT_BEFORE : 0);
+    return call(SYNC_FILE_RANGE, descriptor, 0, 0, flags);
+  }
+
+  /// Returns whole pages of anonymous memory to the system. They then read as zeroes.
+  public static int discardMemory(MemorySegment pages) {
+    try {
+      return call(MADVISE, pages.address(), pages.byteSize(), MADV_DONTNEED, 0);
+    } finally {
+      Reference.reachabilityFence(pages);
+    }
   }
 
   /// Syncs the whole file system of a descriptor.

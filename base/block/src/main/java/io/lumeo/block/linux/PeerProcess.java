@@ -18,6 +18,7 @@ public final class PeerProcess {
   private static final int SO_PEERCRED = 17;
   private static final int ESRCH = 3;
   private static final MemorySegment KILL = LinuxSyscalls.find("kill");
+  private static final MemorySegment POLL = LinuxSyscalls.find("poll");
   private static final MethodHandle GETSOCKOPT =
       Linker.nativeLinker()
           .downcallHandle(
@@ -56,6 +57,16 @@ public final class PeerProcess {
       throw LinuxSyscalls.propagate(e);
     }
     throw new ClosedChannelException();
+  }
+
+  /// Whether the peer has closed or reset the connection, even if its data is still unread. See
+  /// `poll(2)`.
+  public static boolean hasHungUp(int descriptor) {
+    try (var arena = Arena.ofConfined()) {
+      // A `struct pollfd` that asks for no event gets only a hang-up or an error.
+      var entry = arena.allocateFrom(JAVA_INT, descriptor, 0);
+      return LinuxSyscalls.call(POLL, entry.address(), 1, 0, 0) > 0;
+    }
   }
 
   /// Whether a process has this positive ID, even one that `/proc` hides.

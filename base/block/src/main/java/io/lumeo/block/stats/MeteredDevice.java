@@ -3,6 +3,7 @@ package io.lumeo.block.stats;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoResult;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -26,6 +27,21 @@ public record MeteredDevice(BlockDevice device, IoRecorder io) implements BlockD
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     io.measure(IoOperation.WRITE, source.byteSize(), () -> device.write(offset, source));
+  }
+
+  @Override
+  public boolean tryWriteUncached(long offset, MemorySegment source) throws IOException {
+    var recording = io.begin(IoOperation.WRITE, source.byteSize(), _ -> {});
+    var result = IoResult.DECLINED;
+    try {
+      result = device.tryWriteUncached(offset, source) ? IoResult.DONE : IoResult.DECLINED;
+      return result.isDone();
+    } catch (IOException e) {
+      result = IoResult.failed(e);
+      throw e;
+    } finally {
+      recording.complete(result);
+    }
   }
 
   @Override

@@ -9,7 +9,7 @@ import io.lumeo.common.Sha256;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.foreign.ValueLayout;
+import java.lang.foreign.MemorySegment;
 import java.security.DigestOutputStream;
 import java.time.Duration;
 import java.util.BitSet;
@@ -76,19 +76,31 @@ record ExtentDownloader(
 
   private void write(OutputStream file, BitSet blocks, BitSet mapped) throws IOException {
     var out = new DataOutputStream(file);
+    var buffer = new byte[ExtentGeometry.STANDARD.blockBytes()];
     for (int block : blocks.stream().toArray()) {
       keepAlive.renew();
-      var bytes = mapped.get(block) ? fetch(block) : new byte[0];
+      int lengthBytes = 0;
+      if (mapped.get(block)) {
+        fetch(block, buffer);
+        lengthBytes = buffer.length;
+      }
       out.writeInt(block);
-      out.writeInt(bytes.length);
-      out.write(bytes);
+      out.writeInt(lengthBytes);
+      out.write(buffer, 0, lengthBytes);
     }
   }
 
-  private byte[] fetch(int block) throws IOException {
-    return call(new DatanodeRequest.FetchBlock(extent.pid(), extent.generation(), block, null))
-        .bytes()
-        .toArray(ValueLayout.JAVA_BYTE);
+  private void fetch(int block, byte[] target) throws IOException {
+    var bytes =
+        call(new DatanodeRequest.FetchBlock(extent.pid(), extent.generation(), block, null))
+            .bytes();
+    if (bytes.byteSize() != target.length) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "%s returned %d bytes instead of %d for block %d of extent %d"
+              .formatted(address, bytes.byteSize(), target.length, block, extent.pid()));
+    }
+    bytes.moveTo(MemorySegment.ofArray(target));
   }
 
   private <R extends Record> R call(DatanodeRequest<R> request) throws IOException {

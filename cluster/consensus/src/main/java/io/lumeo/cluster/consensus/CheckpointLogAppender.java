@@ -39,6 +39,7 @@ final class CheckpointLogAppender extends GrpcLogAppender
   private static final System.Logger LOGGER =
       System.getLogger(CheckpointLogAppender.class.getName());
   private static final long PROBE_INTERVAL_MILLIS = 50;
+  private static final long IDLE_WAIT_MILLIS = 5;
   private static final long MIN_RETRY_DELAY_MILLIS = 1000;
   private static final long MAX_RETRY_DELAY_MILLIS = 60_000;
 
@@ -186,9 +187,18 @@ final class CheckpointLogAppender extends GrpcLogAppender
     return super.newAppendEntriesRequest(callId, heartbeat || isWaiting);
   }
 
+  /// Returns the time until the next request. Without a stream to the follower, as after an
+  /// election or an error, Ratis does not wait even if it has nothing to send, and would spin until
+  /// the next heartbeat.
   @Override
   public long getWaitTimeMs() {
-    return isWaiting ? PROBE_INTERVAL_MILLIS : super.getWaitTimeMs();
+    if (isWaiting) {
+      return PROBE_INTERVAL_MILLIS;
+    }
+    long waitMillis = super.getWaitTimeMs();
+    return waitMillis > 0 || hasAppendEntries()
+        ? waitMillis
+        : Math.min(getHeartbeatWaitTimeMs(), IDLE_WAIT_MILLIS);
   }
 
   @Override

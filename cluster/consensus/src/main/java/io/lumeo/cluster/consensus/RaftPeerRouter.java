@@ -1,6 +1,7 @@
 package io.lumeo.cluster.consensus;
 
 import io.lumeo.cluster.consensus.workaround.PeerAddressReplacer;
+import io.lumeo.cluster.protocol.RaftVoters;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,17 +11,23 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpcWithProxy;
 import org.apache.ratis.util.PeerProxyMap;
+import org.jspecify.annotations.Nullable;
 
 /// Connects Ratis to the members' latest addresses. Thread-safe.
 final class RaftPeerRouter {
+  private record CachedVoters(
+      RaftConfiguration configuration, List<RaftMember> moved, RaftVoters voters) {}
+
   private final RaftServer.Division division;
   private final MovedMembersFile file;
   private final PeerProxyMap<?> proxies;
   private final Map<String, String> routes = new ConcurrentHashMap<>();
   private volatile List<RaftMember> moved;
+  private volatile @Nullable CachedVoters cached;
 
   /// Must be created before the server starts.
   RaftPeerRouter(RaftServer.Division division, Path directory, String cluster) throws IOException {
@@ -29,6 +36,22 @@ final class RaftPeerRouter {
     proxies = ((RaftServerRpcWithProxy<?, ?>) division.getRaftServer().getServerRpc()).getProxies();
     moved = file.read();
     connect(MovedMembersFile.apply(moved, RaftMembership.readLatest(directory, cluster)));
+  }
+
+  /// Returns the voters at their latest addresses. They are cached, because every read needs them.
+  @SuppressWarnings("ReferenceEquality") // equal configurations may differ in their addresses
+  RaftVoters voters() {
+    var configuration = division.getRaftConf();
+    var addresses = moved;
+    var last = cached;
+    if (last == null || last.configuration() != configuration || !last.moved().equals(addresses)) {
+      var voters =
+          new RaftVoters(
+              members(configuration.getCurrentPeers()), members(configuration.getPreviousPeers()));
+      last = new CachedVoters(configuration, addresses, voters);
+      cached = last;
+    }
+    return last.voters();
   }
 
   /// Converts peers to members at their latest addresses.

@@ -276,10 +276,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
 
   @Override
   public RaftVoters voters() {
-    var configuration = division.getRaftConf();
-    return new RaftVoters(
-        router.members(configuration.getCurrentPeers()),
-        router.members(configuration.getPreviousPeers()));
+    return router.voters();
   }
 
   @Override
@@ -575,7 +572,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     }
   }
 
-  /// The proposal succeeds when its entry is applied.
+  /// The proposal succeeds when its entry is applied. Ratis reports success only after that, so the
+  /// loop needs only its failures.
   private void submit(Proposal proposal) {
     long callId = callIds.incrementAndGet();
     long term = division.getInfo().getCurrentTerm();
@@ -583,17 +581,19 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     var _ =
         CompletableFuture.completedFuture(proposal.command())
             .thenComposeAsync(command -> append(term, callId, command), appendExecutor)
-            .whenCompleteAsync(
-                (reply, thrown) -> {
-                  limiter.release(proposal.command());
-                  if (proposals.remove(callId) != null) {
-                    proposal
-                        .result()
-                        .completeExceptionally(
-                            notLeader(thrown == null ? reply.getException() : thrown));
-                  }
-                },
-                this::runOnLoop);
+            .whenComplete((reply, thrown) -> {
+              limiter.release(proposal.command());
+              if (thrown != null || !reply.isSuccess()) {
+                runOnLoop(() -> fail(callId, thrown == null ? reply.getException() : thrown));
+              }
+            });
+  }
+
+  private void fail(long callId, @Nullable Throwable cause) {
+    var proposal = proposals.remove(callId);
+    if (proposal != null) {
+      proposal.completeExceptionally(notLeader(cause));
+    }
   }
 
   /// Blocks until Ratis has queued the entry for its disk, so the loop must not call it. A command
@@ -638,7 +638,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   private List<RaftMember> members() {
-    return router.members(division.getRaftConf().getCurrentPeers());
+    return router.voters().current();
   }
 
   private List<String> unresponsiveMembers() {

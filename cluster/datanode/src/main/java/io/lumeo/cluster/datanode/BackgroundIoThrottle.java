@@ -11,11 +11,14 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Their window aims at a lower latency than the clients' windows. It therefore shrinks first when
 /// they share a disk or link, also one of another machine, as in LEDBAT (RFC 6817). While this
-/// datanode serves clients, each block is also followed by a pause of its own length. Every task
-/// may always have one block in progress.
+/// datanode serves clients, each step is also followed by a pause of its own length. Every task may
+/// always have one step in progress.
 ///
 /// Confined to the event loop.
 final class BackgroundIoThrottle {
+  /// With fewer, reading, sending and writing would not overlap.
+  private static final int MIN_STEPS_PER_WINDOW = 2;
+
   private final EventLoop loop;
   private final int blockBytes;
   private final long heartbeatNanos;
@@ -36,28 +39,42 @@ final class BackgroundIoThrottle {
     clientsActiveUntilNanos = loop.nanos() + heartbeatNanos / 5;
   }
 
+  /// Returns how many blocks a step of this task may have: one on a slow or busy path.
+  int stepBlocks(Object task, boolean isUrgent) {
+    long windowBytes = (isUrgent ? urgent : yielding).sizeBytes(task);
+    return (int) Math.max(1, windowBytes / blockBytes / MIN_STEPS_PER_WINDOW);
+  }
+
   /// Processes one block of a task at a lower priority than clients.
   <T> CompletableFuture<T> run(Object task, FutureCombinators.AsyncSupplier<T> block) {
+    return run(task, 1, block);
+  }
+
+  /// Runs a step of so many blocks at a lower priority than clients.
+  <T> CompletableFuture<T> run(Object task, int blocks, FutureCombinators.AsyncSupplier<T> step) {
     return runIn(
         yielding,
         task,
+        blocks,
         () -> {
           long began = loop.nanos();
-          return block.begin().thenCompose(value -> pauseIfServing(began, value));
+          return step.begin().thenCompose(value -> pauseIfServing(began, value));
         });
   }
 
-  /// Processes one block of a task at the same priority as clients.
-  <T> CompletableFuture<T> runUrgently(Object task, FutureCombinators.AsyncSupplier<T> block) {
-    return runIn(urgent, task, block);
+  /// Runs a step of so many blocks at the same priority as clients.
+  <T> CompletableFuture<T> runUrgently(
+      Object task, int blocks, FutureCombinators.AsyncSupplier<T> step) {
+    return runIn(urgent, task, blocks, step);
   }
 
   private <T> CompletableFuture<T> runIn(
-      FlowControlWindow window, Object task, FutureCombinators.AsyncSupplier<T> block) {
+      FlowControlWindow window, Object task, int blocks, FutureCombinators.AsyncSupplier<T> step) {
     var turn = new CompletableFuture<FlowControlWindow.Permit>();
-    window.whenOpen(task, loop.nanos(), () -> turn.complete(window.acquire(task, blockBytes)));
+    long bytes = (long) blocks * blockBytes;
+    window.whenOpen(task, loop.nanos(), () -> turn.complete(window.acquire(task, bytes)));
     return turn.thenCompose(
-        permit -> FutureCombinators.begin(block).whenComplete((_, _) -> permit.release()));
+        permit -> FutureCombinators.begin(step).whenComplete((_, _) -> permit.release()));
   }
 
   private <T> CompletableFuture<T> pauseIfServing(long beganNanos, T value) {

@@ -409,7 +409,7 @@ public final class Datanode implements RpcHandler {
       case GetChangedBlocks survey -> readHandler.changedBlocks(survey);
       case FetchBlock fetch -> {
         long blockBytes = settings.geometry().blockBytes();
-        checkRange(fetch.block() * blockBytes, blockBytes);
+        checkRange(fetch.block() * blockBytes, fetch.count() * blockBytes);
         yield readHandler.fetch(fetch);
       }
       case PrepareReplicas prepare -> commandHandler.prepare(prepare);

@@ -104,6 +104,7 @@ final class DatanodeHeartbeatSender {
         counts.refresh(),
         _ -> {
           if (request.incarnation() != incarnation
+              || since > table.version() // this process was resumed from a memory snapshot
               || (since != 0 && since < table.expiredVersion())) {
             throw new ClusterException(
                 Code.STALE,

@@ -20,8 +20,6 @@ import io.lumeo.cluster.protocol.DatanodeRequest.VerifyStripeReply;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.Stripe;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
@@ -140,16 +138,12 @@ final class ErasureFragmentHandler {
     }
 
     private CompletableFuture<DataReply> fetch(FetchBlock fetch) {
-      return reader
-          .compute(stripe, fragment, fetch.block())
-          .thenApply(bytes ->
-              isUpToDate(bytes, fetch) ? ReplicaReadHandler.NO_BYTES : new DataReply(bytes));
-    }
-
-    private static boolean isUpToDate(MemorySegment bytes, FetchBlock fetch) {
+      var computed = reader.compute(stripe, fragment, fetch.block(), fetch.count());
       var localHash = fetch.sha256();
-      return localHash != null
-          && localHash.equals(ReplicaReadHandler.sha256(bytes.toArray(ValueLayout.JAVA_BYTE)));
+      return localHash == null
+          ? computed.thenApply(DataReply::new)
+          : computed.thenCompose(bytes ->
+              context.loop().runBlocking(() -> ReplicaReadHandler.reply(bytes, localHash)));
     }
   }
 }

@@ -158,6 +158,11 @@ final class LocalReplica {
     unflushedChange = durable ? 0 : disk().changes();
   }
 
+  /// Records a header that differs only in its last write, which no report contains.
+  void onHeaderWritten(ReplicaHeader newHeader) {
+    header = newHeader;
+  }
+
   /// Makes the changes of its bytes durable; costs nothing if they are.
   CompletableFuture<Ack> flush() {
     return disk().flush(unflushedChange);

@@ -79,7 +79,12 @@ final class ReplicaCommandHandler {
     var prepared =
         replica.queue.submit(() ->
             prepare(replica, entry)
-                .thenApply(_ -> new PrepareResult(replica.pid, null, replica.position)));
+                .thenApply(_ ->
+                    new PrepareResult(
+                        replica.pid,
+                        null,
+                        replica.position,
+                        replica.header().lastWriteIn(entry.base()))));
     return FutureCombinators.recover(
         prepared,
         failure -> {
@@ -112,15 +117,13 @@ final class ReplicaCommandHandler {
     });
   }
 
-  /// Flushes twice: the generation must not reach the disk before its content.
+  /// The header's flush also makes the content durable.
   private CompletableFuture<Ack> fence(LocalReplica replica, PrepareEntry entry)
       throws ClusterException {
     var _ = table.requireComplete(replica.pid, entry.base());
     replica.fence(replica.supersededError(entry.generation()));
     replica.baseline = null;
-    return replica
-        .flush()
-        .thenCompose(_ -> table.storeHeader(replica, prepared(replica.header(), entry)));
+    return table.storeHeader(replica, prepared(replica.header(), entry));
   }
 
   private CompletableFuture<Ack> create(LocalReplica replica, PrepareEntry entry)
@@ -149,8 +152,12 @@ final class ReplicaCommandHandler {
                 .thenCompose(_ -> CompletableFuture.failedFuture(failure)));
   }
 
+  /// Keeps the last write until the new session replaces it, because this generation may never be
+  /// committed. The replicas of a closed extent have nothing to compare.
   private static ReplicaHeader prepared(ReplicaHeader header, PrepareEntry entry) {
+    var sequence = entry.session() == SessionMode.FRESH ? null : header.lastWriteIn(entry.base());
     return header
+        .withLastWrite(new ReplicaHeader.LastWrite(sequence, true))
         .withLabel(entry.label())
         .withGeneration(entry.generation())
         .withCommandIndex(entry.generation(), ReplicaHeader.NO_ROUND);

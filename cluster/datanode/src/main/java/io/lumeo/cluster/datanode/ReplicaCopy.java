@@ -4,18 +4,19 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.Invariant;
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.store.ExtentStore;
+import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -126,6 +127,8 @@ final class ReplicaCopy {
     }
     var claim =
         reservations.claim(to, !unfinished.mayTierIntoReservations(), reservations.blocks(needed));
+    // If the target stalls, its worker outlives this call.
+    needed.forEach(change -> ReplicaWriteSession.dataOf(change).retain());
     CompletableFuture<Ack> mirrored =
         claim.change(
             source.volume(),
@@ -137,6 +140,7 @@ final class ReplicaCopy {
             });
     return FutureCombinators.recover(
         mirrored.thenApply(done -> {
+          needed.forEach(change -> ReplicaWriteSession.dataOf(change).release());
           changes = source.changes;
           return done;
         }),
@@ -192,52 +196,85 @@ final class ReplicaCopy {
 
   /// The blocks are read concurrently, so that a busy hard disk needs one seek for all.
   private CompletableFuture<Integer> copyStep(ReplicaMover.BlockSupplier repair, boolean thin) {
-    var blocks = pending.stream().limit(STEP_BLOCKS).boxed().toList();
-    return FutureCombinators.mapConcurrently(blocks, block -> readBlock(repair, block))
+    var runs = nextRuns();
+    return FutureCombinators.mapConcurrently(runs, run -> read(run, repair))
         .thenCompose(contents ->
             FutureCombinators.forEachSequentially(
-                IntStream.range(0, blocks.size()).iterator(),
-                index -> writeBlock(blocks.get(index), contents.get(index), thin)))
-        .thenApply(_ -> blocks.size());
+                IntStream.range(0, runs.size()).iterator(),
+                index -> write(runs.get(index), contents.get(index), thin)))
+        .thenApply(_ -> runs.stream().mapToInt(BlockRun::count).sum());
   }
 
-  private CompletableFuture<byte[]> readBlock(ReplicaMover.BlockSupplier repair, int block) {
+  /// An inherited block is a run of its own, because it is written only if it differs.
+  private List<BlockRun> nextRuns() {
+    var runs = new ArrayList<BlockRun>();
+    int left = STEP_BLOCKS;
+    for (int first = pending.nextSetBit(0); first >= 0 && left > 0; ) {
+      var run = BlockRun.startingAt(first, left, it -> pending.get(it) && !inherited.get(it));
+      runs.add(run);
+      left -= run.count();
+      first = pending.nextSetBit(run.end());
+    }
+    return runs;
+  }
+
+  private CompletableFuture<Payload> read(BlockRun run, ReplicaMover.BlockSupplier repair) {
+    var content = Payload.allocate(run.lengthBytes(geometry), 0);
+    var bytes = content.segment();
+    return FutureCombinators.mapConcurrently(
+            IntStream.range(0, run.count()).boxed().toList(),
+            index ->
+                readBlock(
+                    run.first() + index,
+                    bytes.asSlice(offset(index), geometry.blockBytes()),
+                    repair))
+        .thenApply(_ -> content);
+  }
+
+  private CompletableFuture<Ack> readBlock(
+      int block, MemorySegment target, ReplicaMover.BlockSupplier repair) {
     var read =
         source
-            .read(store ->
-                Optional.ofNullable(ExtentBlockReader.read(store, geometry, source.pid, block)))
-            .thenCompose(local -> local.isPresent() ? completedFuture(local) : repair.get(block));
+            .read(store -> ExtentBlockReader.tryRead(store, source.pid, block, target))
+            .thenCompose(intact -> intact ? completedFuture(true) : repair.read(block, target));
     return FutureCombinators.then(
         read,
-        bytes -> {
+        intact -> {
           from.activity().onCompleted(geometry.blockBytes());
-          return completedFuture(
-              bytes.orElseThrow(() ->
-                  new ClusterException(
-                      Code.DAMAGED, "extent " + source.pid + " has a damaged block")));
+          if (!intact) {
+            throw new ClusterException(
+                Code.DAMAGED, "extent " + source.pid + " has a damaged block");
+          }
+          return FutureCombinators.done();
         });
   }
 
-  private CompletableFuture<Ack> writeBlock(int block, byte[] bytes, boolean thin) {
+  /// Releases `content`, unless the write fails: a stalled worker may still use it then.
+  private CompletableFuture<Ack> write(BlockRun run, Payload content, boolean thin) {
     checkIsNotTheSource();
-    boolean mayShare = inherited.get(block);
+    boolean mayShare = inherited.get(run.first());
     return reservations
-        .changeBlock(
+        .changeBlocks(
             to,
             thin,
             pid,
-            offset(block),
+            run,
             store -> {
-              if (!mayShare
-                  || !Arrays.equals(bytes, ExtentBlockReader.read(store, geometry, pid, block))) {
-                store.write(pid, offset(block), MemorySegment.ofArray(bytes));
+              if (!mayShare || !holds(store, run.first(), content.segment())) {
+                store.write(pid, run.offset(geometry), content.segment());
               }
             })
         .thenApply(done -> {
-          to.activity().onCompleted(bytes.length);
-          pending.clear(block);
+          content.release();
+          to.activity().onCompleted(run.lengthBytes(geometry));
+          pending.clear(run.first(), run.end());
           return done;
         });
+  }
+
+  private boolean holds(ExtentStore store, int block, MemorySegment content) throws IOException {
+    return ExtentBlockReader.examine(store, geometry, pid, block, it -> it.mismatch(content) < 0)
+        .orElse(false);
   }
 
   private long offset(int block) {

@@ -10,6 +10,8 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// The durable metadata of a replica.
@@ -29,7 +31,8 @@ record ReplicaHeader(
     boolean pinned,
     long provisionIndex,
     Lineage lineage,
-    @Nullable ReplicaLabel label)
+    @Nullable ReplicaLabel label,
+    LastWrite lastWrite)
     implements ReplicaHeaderRecordBuilder.With {
   static final long NO_ROUND = Long.MIN_VALUE;
 
@@ -45,6 +48,7 @@ record ReplicaHeader(
   private static final int DAMAGED = 2;
   private static final int THIN = 4;
   private static final int PINNED = 8;
+  private static final int INHERITED = 16;
   private static final ValueLayout.OfLong LONG =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
@@ -66,6 +70,20 @@ record ReplicaHeader(
           LONG.withName("slot"),
           LONG.withName("size"));
 
+  /// Cached, because each batch of writes encodes a header.
+  private static final Map<String, Long> OFFSETS = new ConcurrentHashMap<>();
+
+  /// The low 48 bits of [LastWrite#sequence], which follow the other fields if it is known.
+  private static final int LAST_WRITE_BYTES = 6;
+
+  /// The last write that a replica has applied.
+  ///
+  /// @param sequence null if a resync or an older release has written the replica
+  /// @param inherited whether it belongs to the generation that the header's was prepared from
+  record LastWrite(@Nullable Long sequence, boolean inherited) {
+    static final LastWrite UNKNOWN = new LastWrite(null, false);
+  }
+
   /// The origin of a replica's blocks.
   ///
   /// @param family only replicas of one family share blocks
@@ -80,12 +98,22 @@ record ReplicaHeader(
   /// The header of a replica that is being created and has applied no command.
   static ReplicaHeader unfinished(boolean thin, boolean pinned) {
     return new ReplicaHeader(
-        ReplicaState.SYNCING, 0, 0, NO_ROUND, thin, pinned, 0, Lineage.NONE, null);
+        ReplicaState.SYNCING,
+        0,
+        0,
+        NO_ROUND,
+        thin,
+        pinned,
+        0,
+        Lineage.NONE,
+        null,
+        LastWrite.UNKNOWN);
   }
 
   static ReplicaHeader decode(long pid, byte[] bytes) throws IOException {
-    boolean labeled = bytes.length == LAYOUT.byteSize();
-    if ((!labeled && bytes.length != offsetOf("volume"))
+    boolean labeled = bytes.length >= LAYOUT.byteSize();
+    int end = fieldBytes(labeled);
+    if ((bytes.length != end && bytes.length != end + LAST_WRITE_BYTES)
         || bytes[(int) offsetOf("format")] != FORMAT) {
       throw new IOException(
           "extent %d has a header of an unknown format; run the version of Lumeo that wrote it"
@@ -106,7 +134,13 @@ record ReplicaHeader(
             from.get(LONG, offsetOf("family")),
             from.get(LONG, offsetOf("parent")),
             from.get(LONG, offsetOf("moves"))),
-        labeled ? label(from) : null);
+        labeled ? label(from) : null,
+        new LastWrite(
+            bytes.length == end ? null : sequence(from.asSlice(end)), (flags & INHERITED) != 0));
+  }
+
+  private static long sequence(MemorySegment from) {
+    return MemorySegment.ofArray(new byte[Long.BYTES]).copyFrom(from).get(LONG, 0);
   }
 
   private static ReplicaLabel label(MemorySegment from) {
@@ -118,13 +152,15 @@ record ReplicaHeader(
   }
 
   byte[] encode() {
-    var bytes = new byte[(int) (label == null ? offsetOf("volume") : LAYOUT.byteSize())];
+    int end = fieldBytes(label != null);
+    var bytes = new byte[end + (lastWrite.sequence() == null ? 0 : LAST_WRITE_BYTES)];
     var to = MemorySegment.ofArray(bytes);
     int flags =
         (isComplete() ? COMPLETE : 0)
             | (state == ReplicaState.DAMAGED ? DAMAGED : 0)
             | (thin ? THIN : 0)
-            | (pinned ? PINNED : 0);
+            | (pinned ? PINNED : 0)
+            | (lastWrite.inherited() ? INHERITED : 0);
     to.set(ValueLayout.JAVA_BYTE, offsetOf("format"), FORMAT);
     to.set(ValueLayout.JAVA_BYTE, offsetOf("flags"), (byte) flags);
     to.set(LONG, offsetOf("generation"), generation);
@@ -140,7 +176,21 @@ record ReplicaHeader(
       to.set(LONG, offsetOf("slot"), label.slot());
       to.set(LONG, offsetOf("size"), label.sizeBytes());
     }
+    if (lastWrite.sequence() != null) {
+      var sequence = MemorySegment.ofArray(new byte[Long.BYTES]);
+      sequence.set(LONG, 0, lastWrite.sequence());
+      MemorySegment.copy(sequence, 0, to, end, LAST_WRITE_BYTES);
+    }
     return bytes;
+  }
+
+  /// Returns the sequence number of its last write in a committed generation, or null if unknown.
+  /// The header must have that generation, or one that was prepared from it.
+  @Nullable Long lastWriteIn(long committed) {
+    if (generation == committed && lastWrite.inherited()) {
+      return 0L;
+    }
+    return lastWrite.sequence();
   }
 
   /// Whether it holds all of its generation, damaged or not.
@@ -167,7 +217,12 @@ record ReplicaHeader(
     return newLabel == null ? this : with().label(newLabel).build();
   }
 
+  private static int fieldBytes(boolean labeled) {
+    return (int) (labeled ? LAYOUT.byteSize() : offsetOf("volume"));
+  }
+
   private static long offsetOf(String field) {
-    return LAYOUT.byteOffset(MemoryLayout.PathElement.groupElement(field));
+    return OFFSETS.computeIfAbsent(
+        field, _ -> LAYOUT.byteOffset(MemoryLayout.PathElement.groupElement(field)));
   }
 }

@@ -12,8 +12,8 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -36,10 +36,10 @@ final class ReplicaMover {
   /// Supplies the content of a block that is damaged in the replica being copied.
   interface BlockSupplier {
     /// Supplies nothing, so a damaged block fails the copy.
-    BlockSupplier NONE = _ -> completedFuture(Optional.empty());
+    BlockSupplier NONE = (_, _) -> completedFuture(false);
 
-    /// Empty if no intact copy of the block is available.
-    CompletableFuture<Optional<byte[]>> get(int block);
+    /// Fills `target` with the block. Returns false if no intact copy is available.
+    CompletableFuture<Boolean> read(int block, MemorySegment target);
   }
 
   /// Decides when each step of an online move runs.

@@ -2,6 +2,7 @@ package io.lumeo.cluster.datanode;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Handles read-only requests from gateways and from resyncing datanodes.
 final class ReplicaReadHandler {
-  static final DataReply NO_BYTES = new DataReply(MemorySegment.ofArray(new byte[0]));
+  private static final DataReply NO_BYTES = new DataReply(Payload.EMPTY);
 
   /// Larger reads would keep the loop busy for longer than a thread handoff takes.
   private static final int MAX_INLINE_BYTES = 32 << 10;
@@ -48,6 +49,7 @@ final class ReplicaReadHandler {
         read.pid(),
         read.generation(),
         read.sequence(),
+        read.flushed(),
         replica -> {
           replica.heat.onRead(loop.nanos(), geometry, read.offset(), read.lengthBytes());
           return readCachedOrFromDisk(replica, read.offset(), read.lengthBytes());
@@ -56,7 +58,11 @@ final class ReplicaReadHandler {
 
   CompletableFuture<BlockBitmap> allocation(GetAllocation request) throws ClusterException {
     return readValidated(
-            request.pid(), request.generation(), request.sequence(), LocalReplica::mappedBlocks)
+            request.pid(),
+            request.generation(),
+            request.sequence(),
+            request.flushed(),
+            LocalReplica::mappedBlocks)
         .thenApply(BlockBitmap::of);
   }
 
@@ -90,28 +96,46 @@ final class ReplicaReadHandler {
         });
   }
 
-  /// Reads a block for a resync. A damaged block counts as changed, because a reconciliation then
+  /// Reads blocks for a resync. A damaged block counts as changed, because a reconciliation then
   /// takes it from another replica, which may lack the last unflushed write.
   CompletableFuture<DataReply> fetch(FetchBlock request) throws ClusterException {
+    int blocks = request.count();
+    if (blocks < 1 || blocks > FetchBlock.MAX_BLOCKS) {
+      throw new ClusterException(
+          Code.INVALID,
+          "cannot fetch %d blocks of extent %d at once; request 1 to %d"
+              .formatted(blocks, request.pid(), FetchBlock.MAX_BLOCKS));
+    }
     long offset = (long) request.block() * geometry.blockBytes();
     return readClosed(
         request.pid(),
         request.generation(),
         replica ->
             FutureCombinators.recover(
-                readBytes(replica, offset, geometry.blockBytes(), request.sha256()),
+                readBytes(replica, offset, blocks * geometry.blockBytes(), request.sha256()),
                 Code.DAMAGED,
                 failure -> {
                   if (replica.changeTracker != null) {
-                    replica.changeTracker.recordChange(request.block(), request.block() + 1);
+                    replica.changeTracker.recordChange(request.block(), request.block() + blocks);
                   }
                   throw failure;
                 }));
   }
 
-  static String sha256(byte[] bytes) {
+  /// Passes `data` to a reply, or releases it if it has this hash. Hashing needs a worker thread.
+  static DataReply reply(Payload data, @Nullable String unlessSha256) {
+    if (unlessSha256 != null && unlessSha256.equals(sha256(data.segment()))) {
+      data.release();
+      return NO_BYTES;
+    }
+    return new DataReply(data);
+  }
+
+  static String sha256(MemorySegment bytes) {
     try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+      var digest = MessageDigest.getInstance("SHA-256");
+      digest.update(bytes.asByteBuffer());
+      return HexFormat.of().formatHex(digest.digest());
     } catch (NoSuchAlgorithmException e) {
       throw new AssertionError("this JDK does not provide SHA-256", e);
     }
@@ -122,9 +146,13 @@ final class ReplicaReadHandler {
       long pid,
       long generation,
       long sequence,
+      @Nullable Long flushed,
       FutureCombinators.AsyncFunction<LocalReplica, T> read)
       throws ClusterException {
     if (sequence == DatanodeRequest.CLOSED) {
+      if (flushed != null) {
+        requireWrite(table.requireComplete(pid, generation), generation, flushed);
+      }
       return readClosed(pid, generation, read);
     }
     var session = table.session(pid, generation);
@@ -134,6 +162,18 @@ final class ReplicaReadHandler {
           var _ = table.session(pid, generation);
           return completedFuture(value);
         });
+  }
+
+  private static void requireWrite(LocalReplica replica, long generation, long sequence)
+      throws ClusterException {
+    var last = replica.header().lastWriteIn(generation);
+    if (last != null && last < sequence) {
+      throw new ClusterException(
+          Code.NOT_FOUND,
+          ("this replica of extent %d has only %d of %d flushed writes, so its datanode was"
+                  + " reverted to an image; use another datanode")
+              .formatted(replica.pid, last, sequence));
+    }
   }
 
   private <T> CompletableFuture<T> readClosed(
@@ -167,11 +207,9 @@ final class ReplicaReadHandler {
     long began = loop.nanos();
     CompletableFuture<DataReply> read =
         replica.read(store -> {
-          var bytes = new byte[lengthBytes];
-          store.read(replica.pid, offset, MemorySegment.ofArray(bytes));
-          return unlessSha256 != null && unlessSha256.equals(sha256(bytes))
-              ? NO_BYTES
-              : new DataReply(MemorySegment.ofArray(bytes));
+          var data = Payload.allocate(lengthBytes, offset);
+          store.read(replica.pid, offset, data.segment());
+          return reply(data, unlessSha256);
         });
     return FutureCombinators.recover(
         read.thenApply(reply -> {

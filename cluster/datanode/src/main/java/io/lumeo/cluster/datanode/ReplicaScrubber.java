@@ -197,7 +197,8 @@ final class ReplicaScrubber {
         return completedFuture(true);
       }
       return replica
-          .read(store -> ExtentBlockReader.read(store, geometry, replica.pid, block) != null)
+          .read(store ->
+              ExtentBlockReader.examine(store, geometry, replica.pid, block, _ -> true).isPresent())
           .thenCompose(intact -> {
             if (intact) {
               return completedFuture(true);

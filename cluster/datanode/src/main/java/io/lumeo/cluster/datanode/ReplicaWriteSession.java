@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.Invariant;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +39,10 @@ final class ReplicaWriteSession {
   private final Context context;
   private final LocalReplica replica;
   private final long generation;
+
+  /// Owns the data of its changes.
   private final TreeMap<Long, Mutation> unapplied = new TreeMap<>();
+
   private final TreeMap<Long, CompletableFuture<Ack>> waiting = new TreeMap<>();
 
   /// All changes up to this sequence number have arrived.
@@ -98,7 +103,9 @@ final class ReplicaWriteSession {
       if (sequence - received > REORDER_LIMIT) {
         throw outOfOrder();
       }
-      unapplied.putIfAbsent(sequence, change);
+      if (unapplied.putIfAbsent(sequence, change) == null) {
+        dataOf(change).retain();
+      }
       while (unapplied.containsKey(received + 1)) {
         received++;
       }
@@ -152,7 +159,7 @@ final class ReplicaWriteSession {
       throws IOException {
     claim.consume(store, change.pid(), change.offset(), lengthBytes(change), punches(change));
     switch (change) {
-      case Write write -> store.write(write.pid(), write.offset(), write.data());
+      case Write write -> store.write(write.pid(), write.offset(), write.data().segment());
       case WriteZeroes zero ->
           store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
     }
@@ -191,6 +198,16 @@ final class ReplicaWriteSession {
     }
     var batch = nextBatch();
     checkMayApply(batch);
+    // The session may end meanwhile. After a failure, a worker may still be reading the data.
+    batch.forEach(change -> dataOf(change).retain());
+    return applyOnWorker(batch)
+        .thenApply(done -> {
+          batch.forEach(change -> dataOf(change).release());
+          return done;
+        });
+  }
+
+  private CompletableFuture<Ack> applyOnWorker(List<Mutation> batch) {
     var disk = replica.disk();
     long bytes = batch.stream().mapToLong(ReplicaWriteSession::writtenBytes).sum();
     boolean flush =
@@ -199,11 +216,16 @@ final class ReplicaWriteSession {
     boolean throttled = !replica.header().pinned() && context.throttle().limits(disk);
     long blocks = context.reservations().blocks(batch);
     var claim = context.reservations().claim(disk, replica.header().thin(), blocks);
+    var header = replica.header();
+    long before = applied;
     return claim
         .change(
             replica.volume(),
             store -> {
               var outcome = apply(store, batch, claim, throttled);
+              if (outcome.count() > 0) {
+                store.setHeader(replica.pid, headerAt(header, before + outcome.count()).encode());
+              }
               if (flush) {
                 disk.flushNow(store);
               }
@@ -221,6 +243,10 @@ final class ReplicaWriteSession {
                       : onRejected(
                           batch.get(outcome.count()), ClusterException.of(outcome.failure()));
                 }));
+  }
+
+  private static ReplicaHeader headerAt(ReplicaHeader header, long sequence) {
+    return header.withLastWrite(new ReplicaHeader.LastWrite(sequence, false));
   }
 
   private void checkMayApply(List<Mutation> batch) {
@@ -251,6 +277,9 @@ final class ReplicaWriteSession {
       List<Mutation> batch, BatchResult outcome, boolean flushed) {
     long changesBefore = replica.changes;
     replica.onChanged(flushed);
+    if (outcome.count() > 0) {
+      replica.onHeaderWritten(headerAt(replica.header(), applied + outcome.count()));
+    }
     batch.forEach(
         change -> context.table().onChanged(replica, change.offset(), lengthBytes(change)));
     if (batch.stream().anyMatch(ReplicaWriteSession::punches)) {
@@ -314,7 +343,7 @@ final class ReplicaWriteSession {
 
   private void advance(int count) {
     applied += count;
-    unapplied.headMap(applied, true).clear();
+    drop(unapplied.headMap(applied, true));
     while (!waiting.isEmpty() && waiting.firstKey() <= applied) {
       waiting.pollFirstEntry().getValue().complete(Ack.OK);
     }
@@ -363,10 +392,19 @@ final class ReplicaWriteSession {
   }
 
   private void rejectAfter(long sequence, ClusterException cause) {
-    unapplied.tailMap(sequence, false).clear();
+    drop(unapplied.tailMap(sequence, false));
     var refused = List.copyOf(waiting.tailMap(sequence, false).values());
     waiting.tailMap(sequence, false).clear();
     refused.forEach(waiter -> waiter.completeExceptionally(cause));
+  }
+
+  private static void drop(Map<Long, Mutation> changes) {
+    changes.values().forEach(change -> dataOf(change).release());
+    changes.clear();
+  }
+
+  static Payload dataOf(Mutation change) {
+    return change instanceof Write write ? write.data() : Payload.EMPTY;
   }
 
   private static long writtenBytes(Mutation change) {

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.Invariant;
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -16,11 +17,11 @@ import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncProgress;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.RpcTransport;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -32,21 +33,29 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /// One resync pass that makes a replica equal to its sources. Each candidate block is requested
-/// with its local hash and is transferred only if it differs.
+/// with its local hash and is transferred only if it differs. Adjacent blocks that the replica
+/// lacks are requested and written together.
 final class ResyncRound {
   private static final System.Logger LOG = System.getLogger(ResyncRound.class.getName());
 
-  /// The maximum number of blocks in flight.
+  /// The maximum number of steps in flight.
   private static final int WINDOW = 8;
+
+  /// A rate limit sees a step only afterwards, so the steps must be small beside it.
+  private static final int MIN_LIMITED_STEPS_PER_SECOND = 4 * WINDOW;
 
   private final Context context;
   private final LocalReplica replica;
   private final Resync command;
+  private final ExtentGeometry geometry;
   private final int blockBytes;
   private final List<String> sources;
 
   /// Blocks that the next round must compare even if they are unchanged on the first source.
   private final BitSet unverified = new BitSet();
+
+  /// The candidate blocks that no step has taken.
+  private final BitSet pending = new BitSet();
 
   private BitSet localMapped = new BitSet();
   private BitSet sourceMapped = new BitSet();
@@ -59,8 +68,14 @@ final class ResyncRound {
   /// Copied bytes that the rate limit has not seen yet.
   private long unchargedBytes;
 
+  /// False once a source has not delivered a whole run: it is damaged, has failed, or is older.
+  private boolean merging;
+
+  /// The rate limit, or 0.
+  private long bytesPerSecond;
+
+  private int rotation;
   private boolean polled;
-  private boolean limited;
   private long lastPollNanos;
   private long copiedBytes;
   private long remainingBytes;
@@ -85,10 +100,12 @@ final class ResyncRound {
     this.context = context;
     this.replica = replica;
     this.command = command;
-    this.blockBytes = context.settings().geometry().blockBytes();
+    this.geometry = context.settings().geometry();
+    this.blockBytes = geometry.blockBytes();
     this.sources = new ArrayList<>(command.sources());
+    this.merging = command.mode() != ResyncMode.RECONCILE;
     this.lastPollNanos = context.loop().nanos();
-    this.remainingBytes = context.settings().geometry().extentBytes();
+    this.remainingBytes = geometry.extentBytes();
   }
 
   static ResyncRound finished(Context context, LocalReplica replica, Resync command) {
@@ -119,10 +136,10 @@ final class ResyncRound {
   CompletableFuture<ResyncProgress> poll(Resync request) {
     lastPollNanos = context.loop().nanos();
     // A round that never had a limit must not lift that of the others.
-    if (limited || request.bytesPerSecond() > 0) {
+    if (bytesPerSecond > 0 || request.bytesPerSecond() > 0) {
       context.limit().setRate(request.bytesPerSecond());
     }
-    limited = request.bytesPerSecond() > 0;
+    bytesPerSecond = request.bytesPerSecond();
     var next = pendingReply;
     if (ended) {
       reply();
@@ -190,11 +207,10 @@ final class ResyncRound {
         mapped -> {
           checkActive();
           localMapped = mapped;
-          var blocks = candidates(changes);
-          remainingBytes = (long) blocks.cardinality() * blockBytes;
-          var queue = blocks.stream().iterator();
+          pending.or(candidates(changes));
+          remainingBytes = (long) pending.cardinality() * blockBytes;
           return FutureCombinators.mapConcurrently(
-                  Collections.nCopies(WINDOW, queue), shared -> runWorker(shared, first))
+                  Collections.nCopies(WINDOW, first), this::runWorker)
               .thenCompose(_ -> replica.queue.submit(() -> finish(first, changes)));
         });
   }
@@ -212,11 +228,8 @@ final class ResyncRound {
     return blocks;
   }
 
-  private CompletableFuture<Ack> runWorker(Iterator<Integer> blocks, String first) {
-    var worked =
-        FutureCombinators.forEachSequentially(
-            blocks,
-            block -> schedule(() -> copyBlock(block, first)).thenCompose(_ -> onBlockDone()));
+  private CompletableFuture<Ack> runWorker(String first) {
+    var worked = FutureCombinators.repeatWhile(() -> !pending.isEmpty(), () -> runStep(first));
     return FutureCombinators.recover(
         worked,
         cause -> {
@@ -225,30 +238,80 @@ final class ResyncRound {
         });
   }
 
-  private CompletableFuture<Ack> schedule(FutureCombinators.AsyncSupplier<Ack> block) {
-    return urgent
-        ? context.background().runUrgently(this, block)
-        : context.background().run(this, block);
+  private CompletableFuture<Ack> runStep(String first) {
+    var run = BlockRun.startingAt(pending.nextSetBit(0), maxRunBlocks(), this::isMissing);
+    pending.clear(run.first(), run.end());
+    FutureCombinators.AsyncSupplier<Integer> step =
+        () -> run.count() > 1 ? copyRun(run, first) : copyBlock(run, first).thenApply(_ -> 1);
+    var background = context.background();
+    var ran =
+        urgent
+            ? background.runUrgently(this, run.count(), step)
+            : background.run(this, run.count(), step);
+    return ran.thenCompose(this::onBlocksDone);
   }
 
-  private CompletableFuture<Ack> onBlockDone() {
-    long bytes = Math.min(unchargedBytes, blockBytes);
+  private int maxRunBlocks() {
+    long blocks = merging ? context.background().stepBlocks(this, urgent) : 1;
+    if (bytesPerSecond > 0) {
+      blocks = Math.min(blocks, bytesPerSecond / blockBytes / MIN_LIMITED_STEPS_PER_SECOND);
+    }
+    return Math.clamp(blocks, 1, FetchBlock.MAX_BLOCKS);
+  }
+
+  private boolean isMissing(int block) {
+    return pending.get(block) && sourceMapped.get(block) && !localMapped.get(block);
+  }
+
+  private CompletableFuture<Ack> onBlocksDone(int blocks) {
+    long doneBytes = (long) blocks * blockBytes;
+    long bytes = Math.min(unchargedBytes, doneBytes);
     unchargedBytes -= bytes;
-    var permit = limited && bytes > 0 ? context.limit().acquire(bytes) : FutureCombinators.done();
-    return permit.whenComplete((_, _) -> remainingBytes -= blockBytes);
+    var permit =
+        bytesPerSecond > 0 && bytes > 0 ? context.limit().acquire(bytes) : FutureCombinators.done();
+    return permit.whenComplete((_, _) -> remainingBytes -= doneBytes);
   }
 
-  private CompletableFuture<Ack> copyBlock(int block, String first) throws ClusterException {
+  /// Returns how many of the blocks it has copied. The others are left to steps of one block, which
+  /// try every source.
+  private CompletableFuture<Integer> copyRun(BlockRun run, String first) throws ClusterException {
     checkActive();
+    var source = nextSources(first).stream().findFirst().orElse(first);
+    if (!source.equals(first)) {
+      unverified.set(run.first(), run.end());
+    }
+    var request = new FetchBlock(replica.pid, command.generation(), run.first(), null, run.count());
+    var reply =
+        source.equals(context.settings().address())
+            ? completedFuture(Optional.<DataReply>empty())
+            : fetchFrom(source, request);
+    return reply.thenCompose(data -> {
+      var bytes = data.map(DataReply::bytes).orElse(Payload.EMPTY);
+      int blocks = (int) (bytes.byteSize() / blockBytes);
+      merging &= blocks == run.count();
+      pending.set(run.first() + blocks, run.end());
+      return write(run.first(), bytes).thenApply(_ -> blocks);
+    });
+  }
+
+  private CompletableFuture<Ack> copyBlock(BlockRun single, String first) throws ClusterException {
+    checkActive();
+    int block = single.first();
     if (!sourceMapped.get(block)) {
-      return change(block, () -> punch(block));
+      return change(single, () -> punch(single));
     }
-    var choice = new ArrayList<>(command.mode() == ResyncMode.PRECOPY ? List.of(first) : sources);
-    if (command.mode() == ResyncMode.FINAL) {
-      Collections.rotate(choice, block);
-    }
+    var choice = nextSources(first);
     return FutureCombinators.then(
         digest(block), localHash -> fetch(block, localHash, choice.iterator(), first));
+  }
+
+  /// The sources of the next step, in the order in which they are tried.
+  private List<String> nextSources(String first) {
+    var choice = new ArrayList<>(command.mode() == ResyncMode.PRECOPY ? List.of(first) : sources);
+    if (command.mode() == ResyncMode.FINAL) {
+      Collections.rotate(choice, rotation++);
+    }
+    return choice;
   }
 
   /// Empty for a hole or a damaged block.
@@ -256,10 +319,8 @@ final class ResyncRound {
     if (!localMapped.get(block)) {
       return completedFuture(Optional.empty());
     }
-    var geometry = context.settings().geometry();
     return replica.read(store ->
-        Optional.ofNullable(ExtentBlockReader.read(store, geometry, replica.pid, block))
-            .map(ReplicaReadHandler::sha256));
+        ExtentBlockReader.examine(store, geometry, replica.pid, block, ReplicaReadHandler::sha256));
   }
 
   private CompletableFuture<Ack> fetch(
@@ -289,7 +350,7 @@ final class ResyncRound {
 
   /// Fetches a damaged block for a move to another disk. Otherwise a replica on a full disk could
   /// neither be repaired, for lack of space, nor be moved, because it is damaged.
-  private CompletableFuture<Optional<byte[]>> fetchDamaged(int block) {
+  private CompletableFuture<Boolean> fetchDamaged(int block, MemorySegment target) {
     unverified.set(block);
     var request = new FetchBlock(replica.pid, command.generation(), block, null);
     var reply = completedFuture(Optional.<DataReply>empty());
@@ -300,13 +361,21 @@ final class ResyncRound {
                 data -> data.isPresent() ? completedFuture(data) : fetchFrom(source, request));
       }
     }
-    return reply.thenApply(data -> data.map(it -> it.bytes().toArray(ValueLayout.JAVA_BYTE)));
+    return reply.thenCompose(data ->
+        data.isEmpty()
+            ? completedFuture(false)
+            : context
+                .loop()
+                .runBlocking(() -> {
+                  data.get().bytes().moveTo(target);
+                  return true;
+                }));
   }
 
   /// Empty if the next source is to be tried.
   private CompletableFuture<Optional<DataReply>> fetchFrom(String source, FetchBlock fetch) {
     return FutureCombinators.recover(
-        call(source, fetch).thenApply(Optional::of),
+        FutureCombinators.then(call(source, fetch), data -> requireWholeBlocks(fetch, data)),
         cause -> {
           if (cause.code() != Code.DAMAGED) {
             if (command.mode() == ResyncMode.PRECOPY) {
@@ -316,6 +385,18 @@ final class ResyncRound {
           }
           return completedFuture(Optional.empty());
         });
+  }
+
+  /// Only a request with a hash may be answered without data.
+  private CompletableFuture<Optional<DataReply>> requireWholeBlocks(
+      FetchBlock fetch, DataReply reply) throws ClusterException {
+    long bytes = reply.bytes().byteSize();
+    long wantedBytes = (long) fetch.count() * blockBytes;
+    if (bytes % blockBytes != 0 || bytes > wantedBytes || (bytes == 0 && fetch.sha256() == null)) {
+      throw new ClusterException(
+          Code.INVALID, "it returned %d bytes instead of %d".formatted(bytes, wantedBytes));
+    }
+    return completedFuture(Optional.of(reply));
   }
 
   /// A block that is lost everywhere must not keep the rest of an extent from being recovered.
@@ -349,46 +430,52 @@ final class ResyncRound {
         "cannot copy extent %d from %s: %s".formatted(replica.pid, source, cause.getMessage()));
   }
 
-  private CompletableFuture<Ack> write(int block, MemorySegment bytes) {
+  private CompletableFuture<Ack> write(int first, Payload bytes) {
     if (bytes.byteSize() == 0) {
       return FutureCombinators.done();
     }
-    copiedBytes += blockBytes;
-    context.copiedBytes().add(blockBytes);
-    unchargedBytes += blockBytes;
-    return change(block, () -> store(block, bytes));
+    copiedBytes += bytes.byteSize();
+    context.copiedBytes().add(bytes.byteSize());
+    unchargedBytes += bytes.byteSize();
+    var run = new BlockRun(first, (int) (bytes.byteSize() / blockBytes));
+    return change(run, () -> store(run, bytes.segment()))
+        .thenApply(done -> {
+          bytes.release();
+          return done;
+        });
   }
 
-  private CompletableFuture<Ack> punch(int block) {
+  private CompletableFuture<Ack> punch(BlockRun run) {
     return replica
         .disk()
-        .apply(store -> store.zero(replica.pid, offset(block), blockBytes, true))
+        .apply(
+            store -> store.zero(replica.pid, run.offset(geometry), run.lengthBytes(geometry), true))
         .whenComplete((_, _) -> context.table().onPunched(replica));
   }
 
-  private CompletableFuture<Ack> store(int block, MemorySegment bytes) {
+  private CompletableFuture<Ack> store(BlockRun run, MemorySegment bytes) {
     return context
         .reservations()
-        .changeBlock(
+        .changeBlocks(
             replica.disk(),
             replica.header().thin(),
             replica.pid,
-            offset(block),
-            store -> store.write(replica.pid, offset(block), bytes));
+            run,
+            store -> store.write(replica.pid, run.offset(geometry), bytes));
   }
 
-  private CompletableFuture<Ack> change(int block, FutureCombinators.AsyncSupplier<Ack> action) {
+  private CompletableFuture<Ack> change(BlockRun run, FutureCombinators.AsyncSupplier<Ack> action) {
     return replica.queue.submit(() ->
         FutureCombinators.recover(
-            apply(block, action),
+            apply(run, action),
             Code.NO_SPACE,
             full ->
                 FutureCombinators.then(
                     context.mover().moveToFreeDisk(replica, remainingBytes, this::fetchDamaged),
-                    moved -> moved ? apply(block, action) : failedFuture(full))));
+                    moved -> moved ? apply(run, action) : failedFuture(full))));
   }
 
-  private CompletableFuture<Ack> apply(int block, FutureCombinators.AsyncSupplier<Ack> action)
+  private CompletableFuture<Ack> apply(BlockRun run, FutureCombinators.AsyncSupplier<Ack> action)
       throws ClusterException {
     checkActive();
     Invariant.check(
@@ -403,8 +490,8 @@ final class ResyncRound {
         .begin()
         .whenComplete((_, _) -> {
           replica.onChanged(false);
-          replica.disk().activity().onCompleted(blockBytes);
-          context.table().onChanged(replica, offset(block), blockBytes);
+          replica.disk().activity().onCompleted(run.lengthBytes(geometry));
+          context.table().onChanged(replica, run.offset(geometry), run.lengthBytes(geometry));
         });
   }
 
@@ -426,9 +513,12 @@ final class ResyncRound {
               before
                   .withState(ReplicaState.COMPLETE)
                   .withGeneration(command.generation())
+                  .withLastWrite(ReplicaHeader.LastWrite.UNKNOWN)
                   .withLabel(changes.label());
           case RECONCILE ->
-              before.withState(stillDamaged ? ReplicaState.DAMAGED : ReplicaState.COMPLETE);
+              before
+                  .withState(stillDamaged ? ReplicaState.DAMAGED : ReplicaState.COMPLETE)
+                  .withLastWrite(ReplicaHeader.LastWrite.UNKNOWN);
         };
     return replica
         .flush()
@@ -456,9 +546,5 @@ final class ResyncRound {
 
   private <R extends Record> CompletableFuture<R> call(String source, ClusterRequest<R> request) {
     return context.network().call(source, request, context.settings().timings().suspect());
-  }
-
-  private long offset(int block) {
-    return (long) block * blockBytes;
   }
 }

@@ -50,14 +50,14 @@ final class ThickSpaceReserver {
         : new SpaceClaim(disk, availableBlocks, availableBlocks);
   }
 
-  /// Changes one block if space is available.
-  CompletableFuture<Ack> changeBlock(
-      AsyncDisk disk, boolean thin, long pid, long offset, AsyncDisk.StoreAction action) {
-    var claim = claim(disk, thin, 1);
+  /// Changes whole blocks if space is available for all of them.
+  CompletableFuture<Ack> changeBlocks(
+      AsyncDisk disk, boolean thin, long pid, BlockRun run, AsyncDisk.StoreAction action) {
+    var claim = claim(disk, thin, run.count());
     return claim.change(
         AsyncTaskQueue.NO_VOLUME,
         store -> {
-          claim.consume(store, pid, offset, geometry.blockBytes(), false);
+          claim.consume(store, pid, run.offset(geometry), run.lengthBytes(geometry), false);
           action.run(store);
           return Ack.OK;
         });

@@ -230,7 +230,7 @@ final class TierMigrator {
                   return Ack.OK;
                 });
     return context.throttle.limits(move.from)
-        ? context.background.runUrgently(this, counted)
+        ? context.background.runUrgently(this, 1, counted)
         : context.background.run(this, counted);
   }
 

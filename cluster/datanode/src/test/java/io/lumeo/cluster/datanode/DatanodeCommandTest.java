@@ -76,19 +76,36 @@ class DatanodeCommandTest {
 
   @SeededTest
   void aGenerationNeverReachesTheDiskBeforeItsContent(Random random) {
-    for (int step = 0; step < 4; step++) {
+    for (int step = 0; step < 3; step++) {
       var node = new DatanodeFixture(random).node("a");
       node.write(first(1, 1));
       node.tell(fill(1, 1, 1, 0, 7, false));
       node.store().cutPowerAfter(step);
       boolean answered = node.prepare(next(1, 2, SessionMode.NONE)).failure() == null;
       node.crash();
-      assertThat(answered).isEqualTo(step == 3);
+      assertThat(answered).isEqualTo(step == 2);
       if (answered || node.report(1).generation() == 2) {
         assertThat(node.report(1).generation()).isEqualTo(2);
         assertThat(node.blocks(1)).containsExactly(7);
       }
     }
+  }
+
+  @SeededTest
+  void theLastWriteOutlivesRestartsAndUncommittedGenerations(Random random) {
+    var node = new DatanodeFixture(random).node("a");
+    node.write(first(1, 1));
+    node.tell(fill(1, 1, 1, 0, 7, false));
+    node.tell(fill(1, 1, 2, 0, 8, true));
+
+    for (long generation = 2; generation <= 3; generation++) {
+      node.crash();
+      var retry = new PrepareEntry(1, generation, 1, 0, 0, true, false, SessionMode.REPLAY);
+      assertThat(node.prepare(retry).lastWrite()).isEqualTo(2);
+    }
+
+    var afterCommit = new PrepareEntry(1, 4, 3, 0, 0, true, false, SessionMode.NONE);
+    assertThat(node.prepare(afterCommit).lastWrite()).isZero();
   }
 
   @Test
@@ -169,6 +186,8 @@ class DatanodeCommandTest {
     assertThat(pids(new ListReplicas(life, before.version(), 0, 10))).containsExactly(1L, 3L);
     assertThat(pids(new ListReplicas(life, 0, 0, 2))).containsExactly(2L, 3L);
     assertThat(pids(new ListReplicas(life, 0, 3, 2))).containsExactly(4L);
+    long lostVersion = node.status().version() + 1;
+    assertThat(node.refusal(new ListReplicas(life, lostVersion, 0, 10))).isEqualTo(Code.STALE);
     rig.pass(Duration.ofMinutes(15));
     assertThat(node.refusal(new ListReplicas(life, before.version(), 0, 10))).isEqualTo(Code.STALE);
     assertThat(pids(new ListReplicas(life, node.status().version(), 0, 10))).isEmpty();

@@ -3,6 +3,7 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -22,6 +23,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
@@ -108,6 +110,11 @@ final class DatanodeFixture {
     return new Resync(pid, decision, round, mode, 1, 0, true, false, List.of(sources), 0);
   }
 
+  /// Plays a datanode.
+  void listen(String name, RpcHandler handler) {
+    network.listen(name, new SimulatedEventLoop(clock, random), handler);
+  }
+
   void pass(Duration time) {
     clock.advance(time);
   }
@@ -138,7 +145,8 @@ final class DatanodeFixture {
     private final List<Datanode.Disk> disks;
     private SimulatedEventLoop loop;
     private Datanode datanode;
-    private boolean nextCallHangs;
+    private int callsUntilHang = -1;
+    private Callable<?> hungCall = () -> Ack.OK;
     private UnaryOperator<Datanode.Settings> tuning = UnaryOperator.identity();
 
     private Node(String name, List<Datanode.Disk> disks) {
@@ -161,7 +169,16 @@ final class DatanodeFixture {
     }
 
     void hangNextCall() {
-      nextCallHangs = true;
+      hangCallAfter(0);
+    }
+
+    void hangCallAfter(int calls) {
+      callsUntilHang = calls;
+    }
+
+    /// Runs the call that has hung, as its worker would if the disk answered at last.
+    void resumeHungCall() throws Exception {
+      hungCall.call();
     }
 
     /// Starts it again with these limits.
@@ -232,6 +249,7 @@ final class DatanodeFixture {
     byte[] bytes(long pid) {
       return call(new Read(pid, 1, DatanodeRequest.CLOSED, 0, EXTENT))
           .bytes()
+          .segment()
           .toArray(ValueLayout.JAVA_BYTE);
     }
 
@@ -283,9 +301,11 @@ final class DatanodeFixture {
 
       @Override
       public <T> CompletableFuture<T> runBlocking(Callable<T> task) {
-        boolean hangs = nextCallHangs;
-        nextCallHangs = false;
-        return hangs ? new CompletableFuture<>() : real.runBlocking(task);
+        if (callsUntilHang < 0 || callsUntilHang-- > 0) {
+          return real.runBlocking(task);
+        }
+        hungCall = task;
+        return new CompletableFuture<>();
       }
 
       @Override

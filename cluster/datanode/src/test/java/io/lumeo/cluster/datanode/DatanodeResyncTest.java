@@ -301,7 +301,8 @@ class DatanodeResyncTest {
     a.write(first(1, 1), 1);
     assertThat(a.store().flip(1, 0)).isTrue();
     assertThat(a.refusal(new WriteZeroes(1, 1, 2, 1, 1, false))).isEqualTo(Code.DAMAGED);
-    assertThat(a.prepare(next(1, 2, SessionMode.NONE))).isEqualTo(new PrepareResult(1, null, null));
+    assertThat(a.prepare(next(1, 2, SessionMode.NONE)))
+        .isEqualTo(new PrepareResult(1, null, null, 1L));
     assertThat(a.report(1).state()).isEqualTo(ReplicaState.DAMAGED);
   }
 

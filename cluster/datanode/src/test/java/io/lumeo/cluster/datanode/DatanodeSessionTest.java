@@ -120,7 +120,7 @@ class DatanodeSessionTest {
     var read = node.send(new Read(1, 1, 1, 0, 1));
     rig.pass(Duration.ofMillis(100));
     node.tell(fill(1, 1, 1, 0, 5, false));
-    assertThat(rig.await(read).bytes().get(ValueLayout.JAVA_BYTE, 0)).isEqualTo((byte) 5);
+    assertThat(rig.await(read).bytes().segment().get(ValueLayout.JAVA_BYTE, 0)).isEqualTo((byte) 5);
   }
 
   @Test

@@ -26,6 +26,7 @@ public final class MemoryExtentStore implements ExtentStore {
   private final TreeMap<Long, Extent> extents = new TreeMap<>();
   private final TreeMap<Long, Extent> durable = new TreeMap<>();
   private final List<Change> unflushed = new ArrayList<>();
+  private final List<Long> writeLengths = new ArrayList<>();
   private final long firstCapacityBytes;
   private long capacityBytes;
   private long usedBlocks;
@@ -36,6 +37,7 @@ public final class MemoryExtentStore implements ExtentStore {
   private boolean fileSystemFull;
   private boolean failed;
   private boolean cached;
+  private boolean recordsWrites;
 
   /// A place on the disk. A write makes a new one, so only rot changes its pages.
   private static final class Block {
@@ -71,6 +73,9 @@ public final class MemoryExtentStore implements ExtentStore {
     void persist(@Nullable RandomGenerator tear);
   }
 
+  /// A change that survives only with all earlier ones.
+  private interface HeaderChange extends Change {}
+
   public MemoryExtentStore(ExtentGeometry geometry, long capacityBytes) {
     this.geometry = geometry;
     this.pageBytes = Math.min(4096, geometry.blockBytes());
@@ -83,10 +88,14 @@ public final class MemoryExtentStore implements ExtentStore {
   /// Cuts the power and brings it back: each unflushed change survives, is lost, or is torn.
   public synchronized void crash(RandomGenerator random) {
     double survival = random.nextInt(5) / 4.0;
+    boolean allSurvived = true;
     for (var change : unflushed) {
-      if (random.nextDouble() < survival) {
-        change.persist(random.nextInt(4) == 0 ? random : null);
+      boolean survives = random.nextDouble() < survival;
+      boolean torn = survives && random.nextInt(4) == 0;
+      if (survives && (allSurvived || !(change instanceof HeaderChange))) {
+        change.persist(torn ? random : null);
       }
+      allSurvived &= survives && !torn;
     }
     unflushed.clear();
     extents.values().forEach(extent -> extent.blocks.values().forEach(this::release));
@@ -177,6 +186,12 @@ public final class MemoryExtentStore implements ExtentStore {
     return flushCount;
   }
 
+  /// Returns a list that gets the length of each later write.
+  public synchronized List<Long> recordWriteLengths() {
+    recordsWrites = true;
+    return writeLengths;
+  }
+
   // The store
 
   @Override
@@ -206,12 +221,14 @@ public final class MemoryExtentStore implements ExtentStore {
     var extent = find(pid);
     var copy = header.clone();
     extent.header = copy;
-    unflushed.add(_ -> {
-      var stored = stored(pid, extent);
-      if (stored != null) {
-        stored.header = copy;
-      }
-    });
+    HeaderChange change =
+        _ -> {
+          var stored = stored(pid, extent);
+          if (stored != null) {
+            stored.header = copy;
+          }
+        };
+    unflushed.add(change);
   }
 
   @Override
@@ -256,6 +273,9 @@ public final class MemoryExtentStore implements ExtentStore {
   @Override
   public synchronized void write(long pid, long offset, MemorySegment source) throws IOException {
     change(pid, offset, source.byteSize(), source, false);
+    if (recordsWrites) {
+      writeLengths.add(source.byteSize());
+    }
   }
 
   @Override

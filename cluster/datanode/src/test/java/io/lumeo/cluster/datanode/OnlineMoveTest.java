@@ -7,6 +7,7 @@ import static io.lumeo.cluster.datanode.DatanodeFixture.disk;
 import static io.lumeo.cluster.datanode.DatanodeFixture.fill;
 import static io.lumeo.cluster.datanode.DatanodeFixture.first;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
@@ -87,6 +88,23 @@ class OnlineMoveTest {
         rig.pass(Duration.ofSeconds(2));
         assertThat(node.store(1).headers()).containsOnlyKeys(1L);
       }
+    }
+  }
+
+  @SeededTest(seeds = 1)
+  void aWorkerThatOutlivesItsStalledDiskStillHasTheDataOfItsWrite(Random random) {
+    for (int round = 0; round < 24; round++) {
+      var rig = new DatanodeFixture(random);
+      var node = childOnSlowDisk(rig);
+      beginPromotion(rig, node);
+      node.hangCallAfter(round);
+      for (int write = 1; write <= 12; write++) {
+        var _ = node.send(fill(PID, 2, write, 0, 99, false));
+        rig.pass(Duration.ofNanos(500_000));
+      }
+      rig.pass(Duration.ofMinutes(2));
+
+      assertThatCode(node::resumeHungCall).as("round %d", round).doesNotThrowAnyException();
     }
   }
 

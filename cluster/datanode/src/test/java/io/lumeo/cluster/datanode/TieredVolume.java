@@ -157,7 +157,7 @@ final class TieredVolume {
         node.call(
             new DatanodeRequest.Read(
                 extent.pid, extent.pid, DatanodeRequest.CLOSED, offset, lengthBytes));
-    assertThat(reply.bytes().toArray(ValueLayout.JAVA_BYTE))
+    assertThat(reply.bytes().segment().toArray(ValueLayout.JAVA_BYTE))
         .isEqualTo(Arrays.copyOfRange(extent.bytes, offset, offset + lengthBytes));
   }
 

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.erasure;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.Stripe;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -17,7 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a range of one fragment, directly or by decoding any k others. It contacts as few
-/// datanodes as possible, and falls back to others if they fail or are slow.
+/// datanodes as possible, and falls back to others if they fail or are slow. The caller owns the
+/// result.
 final class ErasureFragmentReader {
   /// Bytes of a fragment, within one block.
   record Range(int fragment, long offset, int lengthBytes) {}
@@ -33,9 +34,9 @@ final class ErasureFragmentReader {
   /// The in-flight sources that are not yet considered slow.
   private final Set<Source> awaited = new HashSet<>();
 
-  private final SortedMap<Integer, MemorySegment> known = new TreeMap<>();
+  private final SortedMap<Integer, Payload> known = new TreeMap<>();
   private final Set<Integer> damaged = new HashSet<>();
-  private final CompletableFuture<MemorySegment> result = new CompletableFuture<>();
+  private final CompletableFuture<Payload> result = new CompletableFuture<>();
   private EventLoop.@Nullable Timer hedgeTimer;
   private boolean enough;
 
@@ -53,13 +54,13 @@ final class ErasureFragmentReader {
             .thenComparing(source -> !isTarget(source)));
   }
 
-  CompletableFuture<MemorySegment> readOrDecode() {
+  CompletableFuture<Payload> readOrDecode() {
     sendMore();
     return result;
   }
 
   /// Decodes the range without reading the fragment itself.
-  CompletableFuture<MemorySegment> decode() {
+  CompletableFuture<Payload> decode() {
     untried.removeIf(this::isTarget);
     return readOrDecode();
   }
@@ -72,6 +73,7 @@ final class ErasureFragmentReader {
     }
     cancelHedgeTimer();
     if (inFlight.isEmpty()) {
+      known.values().forEach(Payload::release);
       result.completeExceptionally(tooFewFragmentsError());
     } else if (!untried.isEmpty()) {
       hedgeTimer = reader.loop().schedule(reader.timings().replica().dividedBy(10), this::hedge);
@@ -103,14 +105,14 @@ final class ErasureFragmentReader {
             });
   }
 
-  private void onReply(Source source, @Nullable MemorySegment bytes) {
+  private void onReply(Source source, @Nullable Payload bytes) {
     inFlight.remove(source);
     awaited.remove(source);
+    if (bytes != null && (enough || known.putIfAbsent(source.fragment(), bytes) != null)) {
+      bytes.release();
+    }
     if (enough) {
       return;
-    }
-    if (bytes != null) {
-      known.put(source.fragment(), bytes);
     }
     var wanted = known.get(range.fragment());
     enough = wanted != null || known.size() == stripe.data();
@@ -120,6 +122,8 @@ final class ErasureFragmentReader {
     }
     cancelHedgeTimer();
     if (wanted != null) {
+      wanted.retain();
+      known.values().forEach(Payload::release);
       result.complete(wanted);
     } else {
       var decoded = reader.derive(stripe, known, range.fragment());

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.erasure;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Stripe;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -17,7 +17,7 @@ public record StripeParityCheck(List<ReadFailure> readFailures, boolean consiste
   /// A failed read of a fragment replica.
   public record ReadFailure(int fragment, String node, ClusterException failure) {}
 
-  private record Block(int fragment, MemorySegment bytes) {}
+  private record Block(int fragment, Payload bytes) {}
 
   static CompletableFuture<StripeParityCheck> of(StripeReader reader, Stripe stripe, int row) {
     var blocks = new ArrayList<Block>();
@@ -56,14 +56,18 @@ public record StripeParityCheck(List<ReadFailure> readFailures, boolean consiste
           blocks.addAll(originals);
           return reader
               .loop()
-              .runBlocking(
-                  () -> known.size() < stripe.data() || isConsistent(stripe, known, blocks));
+              .runBlocking(() -> {
+                boolean consistent =
+                    known.size() < stripe.data() || isConsistent(stripe, known, blocks);
+                blocks.forEach(block -> block.bytes().release());
+                return consistent;
+              });
         })
         .thenApply(consistent -> new StripeParityCheck(List.copyOf(unread), consistent));
   }
 
-  private static SortedMap<Integer, MemorySegment> first(int fragments, List<Block> blocks) {
-    var known = new TreeMap<Integer, MemorySegment>();
+  private static SortedMap<Integer, Payload> first(int fragments, List<Block> blocks) {
+    var known = new TreeMap<Integer, Payload>();
     for (var block : blocks) {
       if (known.size() < fragments) {
         known.put(block.fragment(), block.bytes());
@@ -74,18 +78,23 @@ public record StripeParityCheck(List<ReadFailure> readFailures, boolean consiste
 
   /// Uses the Java engine, so that fragments encoded by ISA-L are verified independently.
   private static boolean isConsistent(
-      Stripe stripe, SortedMap<Integer, MemorySegment> known, List<Block> blocks) {
-    var expected = new TreeMap<Integer, MemorySegment>();
+      Stripe stripe, SortedMap<Integer, Payload> known, List<Block> blocks) {
+    var computed = new TreeMap<Integer, Payload>();
     for (var block : blocks) {
       if (!known.containsKey(block.fragment())) {
-        expected.put(
-            block.fragment(), MemorySegment.ofArray(new byte[(int) block.bytes().byteSize()]));
+        computed.computeIfAbsent(
+            block.fragment(), _ -> Payload.allocate((int) block.bytes().byteSize(), 0));
       }
     }
+    var expected = StripeReader.segments(computed);
     new ReedSolomonCodec(stripe.data(), stripe.parity(), ErasureEngine.java())
-        .compute(known, expected);
-    expected.putAll(known);
-    return blocks.stream()
-        .allMatch(block -> block.bytes().mismatch(expected.get(block.fragment())) < 0);
+        .compute(StripeReader.segments(known), expected);
+    expected.putAll(StripeReader.segments(known));
+    boolean consistent =
+        blocks.stream()
+            .allMatch(
+                block -> block.bytes().segment().mismatch(expected.get(block.fragment())) < 0);
+    computed.values().forEach(Payload::release);
+    return consistent;
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.cluster.erasure;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
@@ -26,55 +27,68 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the content of a [Stripe] from the datanodes, or reconstructs a fragment.
 ///
 /// Results fail with `DAMAGED` after too many checksum errors, and otherwise with `UNREACHABLE` if
-/// too few fragments are available; a newer [Stripe] from the masters may then help. Confined to
-/// the event loop.
+/// too few fragments are available; a newer [Stripe] from the masters may then help. The caller
+/// owns the payloads that it gets. Confined to the event loop; coding and large copies run on
+/// workers.
 public final class StripeReader {
+  /// Copying more would keep the loop busy for longer than a thread handoff takes.
+  private static final int MAX_INLINE_BYTES = 32 << 10;
+
   private final EventLoop loop;
   private final RpcTransport network;
+  private final ExtentGeometry geometry;
   private final int blockBytes;
   private final ClusterTimeouts timings;
 
   /// When each datanode was last slow or unreachable. It is then tried last for a while.
   private final Map<String, Long> slowNanos = new HashMap<>();
 
+  private @Nullable Payload zeroes;
+
   public StripeReader(
       EventLoop loop, RpcTransport network, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.loop = loop;
     this.network = network;
+    this.geometry = geometry;
     this.blockBytes = geometry.blockBytes();
     this.timings = timings;
   }
 
   /// Reads a range of the extent that the stripe encodes. The bytes come from the data fragments,
   /// and are decoded from any k only where one of those is missing, damaged or slow.
-  public CompletableFuture<MemorySegment> read(Stripe stripe, long offset, int lengthBytes) {
-    var result = MemorySegment.ofArray(new byte[lengthBytes]);
-    var parts = new ArrayList<CompletableFuture<?>>();
+  public CompletableFuture<Payload> read(Stripe stripe, long offset, int lengthBytes) {
+    var parts = new ArrayList<CompletableFuture<Payload>>();
     for (int done = 0; done < lengthBytes; ) {
       long block = (offset + done) / blockBytes;
       int within = (int) ((offset + done) % blockBytes);
-      var target = result.asSlice(done, Math.min(lengthBytes - done, blockBytes - within));
       var range =
           new ErasureFragmentReader.Range(
               (int) (block % stripe.data()),
               block / stripe.data() * blockBytes + within,
-              (int) target.byteSize());
-      parts.add(
-          new ErasureFragmentReader(this, stripe, range)
-              .readOrDecode()
-              .thenAccept(target::copyFrom));
+              Math.min(lengthBytes - done, blockBytes - within));
+      parts.add(new ErasureFragmentReader(this, stripe, range).readOrDecode());
       done += range.lengthBytes();
     }
-    return all(parts).thenApply(_ -> result);
+    return concatenate(parts, lengthBytes);
+  }
+
+  /// Reconstructs adjacent blocks of a fragment, like [#compute(Stripe, int, int)].
+  public CompletableFuture<Payload> compute(Stripe stripe, int fragment, int firstRow, int rows) {
+    var parts =
+        IntStream.range(firstRow, firstRow + rows)
+            .mapToObj(row -> compute(stripe, fragment, row))
+            .toList();
+    return concatenate(parts, rows * blockBytes);
   }
 
   /// Reconstructs a block of a fragment without reading it: from the original extent if that still
   /// exists, otherwise from k other fragments.
-  public CompletableFuture<MemorySegment> compute(Stripe stripe, int fragment, int row) {
+  public CompletableFuture<Payload> compute(Stripe stripe, int fragment, int row) {
     var original = stripe.original();
     if (original == null) {
       var range = new ErasureFragmentReader.Range(fragment, (long) row * blockBytes, blockBytes);
@@ -119,9 +133,9 @@ public final class StripeReader {
   }
 
   /// The data blocks of a row, by fragment.
-  private CompletableFuture<SortedMap<Integer, MemorySegment>> originalRow(
+  private CompletableFuture<SortedMap<Integer, Payload>> originalRow(
       Stripe stripe, ExtentMapEntry original, int row) {
-    var data = new TreeMap<Integer, MemorySegment>();
+    var data = new TreeMap<Integer, Payload>();
     var reads =
         IntStream.range(0, stripe.data())
             .mapToObj(fragment ->
@@ -134,12 +148,12 @@ public final class StripeReader {
   /// Reads a block of the original from every live replica with a valid checksum; at least one.
   /// Fails if a live replica does not respond, or if the only second copy is on a datanode that is
   /// down.
-  CompletableFuture<List<MemorySegment>> originalCopies(
+  CompletableFuture<List<Payload>> originalCopies(
       Stripe stripe, ExtentMapEntry original, int block) {
     if (block >= stripe.blocks()) {
-      return completedFuture(List.of(MemorySegment.ofArray(new byte[blockBytes])));
+      return completedFuture(List.of(zeroes()));
     }
-    var copies = new ArrayList<MemorySegment>();
+    var copies = new ArrayList<Payload>();
     var reads =
         original.current().stream()
             .filter(replica -> !replica.down())
@@ -163,17 +177,16 @@ public final class StripeReader {
                     RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
   }
 
-  CompletableFuture<MemorySegment> fetchBlock(
-      ExtentMapEntry extent, ReplicaLocation replica, int block) {
+  CompletableFuture<Payload> fetchBlock(ExtentMapEntry extent, ReplicaLocation replica, int block) {
     return fetch(extent, replica, (long) block * blockBytes, blockBytes);
   }
 
-  CompletableFuture<MemorySegment> fetch(
+  CompletableFuture<Payload> fetch(
       ExtentMapEntry extent, ReplicaLocation replica, long offset, int lengthBytes) {
     var request =
         new DatanodeRequest.Read(
             extent.pid(), extent.generation(), DatanodeRequest.CLOSED, offset, lengthBytes);
-    return network
+    return (geometry.isBulk(lengthBytes) ? network.bulk() : network)
         .call(replica.address(), request, timings.down())
         .thenCompose(data ->
             data.bytes().byteSize() == lengthBytes
@@ -184,27 +197,64 @@ public final class StripeReader {
                         .formatted(replica.node(), data.bytes().byteSize(), lengthBytes)));
   }
 
-  /// Computes a fragment on a worker thread; `known` must no longer change.
-  CompletableFuture<MemorySegment> derive(
-      Stripe stripe, SortedMap<Integer, MemorySegment> known, int fragment) {
+  /// Computes a fragment on a worker thread, and releases `known`, which must no longer change.
+  CompletableFuture<Payload> derive(
+      Stripe stripe, SortedMap<Integer, Payload> known, int fragment) {
     return loop.runBlocking(() -> {
-      var bytes = MemorySegment.ofArray(new byte[(int) known.firstEntry().getValue().byteSize()]);
-      var wanted = new TreeMap<Integer, MemorySegment>();
-      wanted.put(fragment, bytes);
+      var bytes = Payload.allocate((int) known.firstEntry().getValue().byteSize(), 0);
       new ReedSolomonCodec(stripe.data(), stripe.parity(), ErasureEngine.fastest())
-          .compute(known, wanted);
+          .compute(segments(known), segments(Map.of(fragment, bytes)));
+      known.values().forEach(Payload::release);
       return bytes;
     });
+  }
+
+  static SortedMap<Integer, MemorySegment> segments(Map<Integer, Payload> fragments) {
+    var segments = new TreeMap<Integer, MemorySegment>();
+    fragments.forEach((fragment, bytes) -> segments.put(fragment, bytes.segment()));
+    return segments;
   }
 
   static CompletableFuture<Void> all(Collection<? extends CompletableFuture<?>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletableFuture<MemorySegment> originalBlock(
+  /// A single part is not copied.
+  private CompletableFuture<Payload> concatenate(
+      List<CompletableFuture<Payload>> parts, int lengthBytes) {
+    if (parts.size() == 1) {
+      return parts.getFirst();
+    }
+    return all(parts)
+        .thenCompose(_ ->
+            lengthBytes <= MAX_INLINE_BYTES
+                ? completedFuture(moveTogether(parts, lengthBytes))
+                : loop.runBlocking(() -> moveTogether(parts, lengthBytes)));
+  }
+
+  private static Payload moveTogether(List<CompletableFuture<Payload>> parts, int lengthBytes) {
+    var whole = Payload.allocate(lengthBytes, 0);
+    long at = 0;
+    for (var arrived : parts) {
+      var part = arrived.resultNow();
+      part.moveTo(whole.segment().asSlice(at, part.byteSize()));
+      at += part.byteSize();
+    }
+    return whole;
+  }
+
+  /// The block that pads the last row.
+  private Payload zeroes() {
+    if (zeroes == null) {
+      zeroes = Payload.of(MemorySegment.ofArray(new byte[blockBytes]));
+    }
+    return zeroes;
+  }
+
+  private CompletableFuture<Payload> originalBlock(
       Stripe stripe, ExtentMapEntry original, int block) {
     if (block >= stripe.blocks()) {
-      return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
+      return completedFuture(zeroes());
     }
     var replicas = new ArrayList<>(original.current());
     Collections.rotate(replicas, block);
@@ -212,7 +262,7 @@ public final class StripeReader {
     return readFromAny(original, replicas.iterator(), block, true);
   }
 
-  private CompletableFuture<MemorySegment> readFromAny(
+  private CompletableFuture<Payload> readFromAny(
       ExtentMapEntry extent, Iterator<ReplicaLocation> replicas, int block, boolean allDamaged) {
     if (!replicas.hasNext()) {
       return ClusterException.failure(

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
@@ -13,6 +14,7 @@ import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
@@ -26,6 +28,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -69,7 +72,8 @@ class StripeReaderTest {
       for (int row = 0; row < 3; row++) {
         MemorySegment.ofArray(disks[fragment])
             .asSlice((long) row * BLOCK)
-            .copyFrom(after(AT_ONCE, reader.compute(unfinished, fragment, row)).resultNow());
+            .copyFrom(
+                after(AT_ONCE, reader.compute(unfinished, fragment, row)).resultNow().segment());
       }
     }
     asked.clear();
@@ -96,6 +100,57 @@ class StripeReaderTest {
         assertThat(failure(reader.read(stripe, 3, 100))).isEqualTo(Code.DAMAGED);
       }
     }
+  }
+
+  @Test
+  void aReplyOfTheWrongLengthIsDecodedFromOtherFragments() {
+    for (int length : new int[] {0, BLOCK - 1, BLOCK + 1}) {
+      var wrong = new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[length]));
+      faults.put(0, completedFuture(wrong));
+
+      assertThat(read(0, BLOCK, AT_ONCE)).isEqualTo(Arrays.copyOf(content, BLOCK));
+      assertThat(check(stripe, 0).readFailures())
+          .extracting(it -> it.failure().code())
+          .containsExactly(Code.INVALID);
+    }
+  }
+
+  @Test
+  void adjacentBlocksOfAFragmentAreComputedIntoOnePayload() {
+    for (var source : List.of(stripe, unfinished)) {
+      for (int fragment = 0; fragment < 5; fragment++) {
+        var blocks = after(AT_ONCE, reader.compute(source, fragment, 0, 3)).resultNow();
+        assertThat(blocks.segment().toArray(JAVA_BYTE)).isEqualTo(disks[fragment]);
+      }
+    }
+  }
+
+  @Test
+  void aReadWithinABlockReturnsTheBufferOfTheReply() {
+    var scripted = new ScriptedNetwork();
+    var reply = Payload.allocate(BLOCK, 0);
+    var read = readerOn(scripted).read(stripe, 0, BLOCK);
+
+    scripted.next().answer(new DatanodeRequest.DataReply(reply));
+
+    assertThat(read.resultNow()).isSameAs(reply);
+    reply.release();
+    assertThat(reply.tryRetain()).as("has another owner").isFalse();
+  }
+
+  @Test
+  void theRepliesOfADecodedReadAreReleasedEvenIfTheyComeLate() {
+    var scripted = new ScriptedNetwork();
+    var read = readerOn(scripted).read(stripe, 0, BLOCK);
+    var slow = scripted.next();
+    clock.advance(Duration.ofMillis(300));
+    var replies = Stream.generate(() -> Payload.allocate(BLOCK, 0)).limit(4).toList();
+
+    replies.subList(0, 3).forEach(it -> scripted.next().answer(new DatanodeRequest.DataReply(it)));
+    slow.answer(new DatanodeRequest.DataReply(replies.getLast()));
+
+    assertThat(after(AT_ONCE, read).resultNow().segment().byteSize()).isEqualTo(BLOCK);
+    assertThat(replies).noneMatch(Payload::tryRetain);
   }
 
   @Test
@@ -169,12 +224,19 @@ class StripeReaderTest {
     return faults.getOrDefault(node, completedFuture(new DatanodeRequest.DataReply(bytes)));
   }
 
+  private StripeReader readerOn(ScriptedNetwork scripted) {
+    return new StripeReader(loop, scripted, new ExtentGeometry(BLOCK, 8), ClusterTimeouts.STANDARD);
+  }
+
   private void fail(int node, Code code) {
     faults.put(node, ClusterException.failure(code, "planted"));
   }
 
   private byte[] read(int offset, int lengthBytes, Duration limit) {
-    return after(limit, reader.read(stripe, offset, lengthBytes)).resultNow().toArray(JAVA_BYTE);
+    return after(limit, reader.read(stripe, offset, lengthBytes))
+        .resultNow()
+        .segment()
+        .toArray(JAVA_BYTE);
   }
 
   private StripeParityCheck check(Stripe checked, int row) {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -13,7 +14,6 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.MemorySegment;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -153,12 +153,12 @@ public final class AsyncFileClient {
     stopped = true;
   }
 
-  CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk) {
+  CompletableFuture<Payload> read(ChecksummedFileChunk chunk) {
     return reader.read(chunk);
   }
 
   /// Writes like an upload: unlike compaction it frees nothing, so it must not use the reserve.
-  CompletableFuture<Ack> relocate(FileSpan span, RedundancyPolicy policy, MemorySegment data) {
+  CompletableFuture<Ack> relocate(FileSpan span, RedundancyPolicy policy, FileSpanData data) {
     return new SegmentCompactor(context, reader, it -> writer(it, false))
         .relocate(span, policy, data, null);
   }

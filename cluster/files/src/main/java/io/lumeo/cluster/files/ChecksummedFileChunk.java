@@ -1,5 +1,6 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.FileSegment;
@@ -7,6 +8,8 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The part of a span that one checksum covers, and therefore the unit of reading.
@@ -57,8 +60,21 @@ record ChecksummedFileChunk(
     return position + lengthBytes;
   }
 
-  boolean matches(MemorySegment bytes) {
+  /// Returns the bytes if they are those of this chunk, and releases them otherwise.
+  CompletableFuture<Optional<Payload>> verify(Payload bytes, FileClientContext context) {
+    return context.compute(
+        lengthBytes,
+        () -> {
+          if (matches(bytes.segment())) {
+            return Optional.of(bytes);
+          }
+          bytes.release();
+          return Optional.empty();
+        });
+  }
+
+  private boolean matches(MemorySegment bytes) {
     return bytes.byteSize() == lengthBytes
-        && (checksum == null || FileSpanChecksums.ofChunk(bytes) == checksum);
+        && (checksum == null || FileSpanData.checksum(bytes) == checksum);
   }
 }

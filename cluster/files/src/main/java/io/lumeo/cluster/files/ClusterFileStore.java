@@ -2,6 +2,7 @@ package io.lumeo.cluster.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.SerialEventLoop;
@@ -26,9 +27,7 @@ import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PushbackInputStream;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,6 +39,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -59,7 +60,11 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// After [#stopWaiting], a call that takes this long counts as an outage.
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
+  private static final Executor HASHERS =
+      Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("md5-", 1).factory());
+
   private final AsyncFileClient client;
+  private final Executor hashers;
   private final EventLoopBridge bridge;
   private final Runnable onClose;
   private final PrefetchedAnswers prefetched;
@@ -70,15 +75,22 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   private ClusterFileStore(AsyncFileClient client, Runnable onClose) {
-    this(client, new EventLoopBridge(client.loop(), _ -> {}), onClose, new PrefetchedAnswers());
+    this(
+        client,
+        HASHERS,
+        new EventLoopBridge(client.loop(), _ -> {}),
+        onClose,
+        new PrefetchedAnswers());
   }
 
   private ClusterFileStore(
       AsyncFileClient client,
+      Executor hashers,
       EventLoopBridge bridge,
       Runnable onClose,
       PrefetchedAnswers prefetched) {
     this.client = client;
+    this.hashers = hashers;
     this.bridge = bridge;
     this.onClose = onClose;
     this.prefetched = prefetched;
@@ -91,6 +103,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
       AsyncFileClient client, Consumer<CompletableFuture<?>> runUntilDone) {
     return new ClusterFileStore(
         client,
+        Runnable::run,
         new EventLoopBridge(client.loop(), runUntilDone),
         () -> {},
         new PrefetchedAnswers());
@@ -172,7 +185,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
       throws IOException {
     var request = new ClusterFileRequest.Prefetch(path, directory, properties);
     return new ClusterFileStore(
-        client, bridge, onClose, new PrefetchedAnswers(request, call(request)));
+        client, hashers, bridge, onClose, new PrefetchedAnswers(request, call(request)));
   }
 
   @Override
@@ -494,23 +507,25 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   MemorySegment read(ChecksummedFileChunk chunk) throws IOException {
-    return bridge.call(() -> client.read(chunk));
+    return bridge.call(() -> client.read(chunk)).moveToHeap();
   }
 
   /// Reads a range of a version or upload part.
-  List<ByteBuffer> readRange(long id, long position, int lengthBytes) throws IOException {
+  List<Payload> readRange(long id, long position, int lengthBytes) throws IOException {
     return bridge.call(() -> client.reader(id).read(position, lengthBytes));
   }
 
   void relocate(FileSpan span, RedundancyPolicy policy, byte[] data) throws IOException {
-    bridge.call(() -> client.relocate(span, policy, MemorySegment.ofArray(data)));
+    var copy = FileSpanData.of(Payload.of(MemorySegment.ofArray(data)), client.geometry());
+    bridge.call(() -> client.relocate(span, policy, copy));
   }
+
+  private record StartedUpload(PendingUpload pending, RedundancyPolicy redundancy) {}
 
   private record UploadResult(
       ClusterFileRequest.ChangeReply changed, long sizeBytes, String etag) {}
 
-  /// Pipelines reading, writing and flushing of spans. Reads one byte ahead, so that the last span
-  /// is never empty and its header can hold the file name.
+  /// Pipelines receiving, hashing, writing and flushing of spans.
   private UploadResult store(
       UploadedFileOrPart name,
       InputStream body,
@@ -518,49 +533,36 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
       Supplier<Function<ClusterFileChange.UploadContent, ClusterFileChange>> atEnd)
       throws IOException {
     prefetched.clear();
-    var redundancy = bridge.call(() -> client.rule(name.path())).redundancy();
-    var pendingUpload = bridge.call(() -> completedFuture(client.newUpload(name.path())));
-    var digest = EtagCalculator.digest();
-    int spanBytes = FileSpan.maxBytes(client.geometry());
+    var upload =
+        bridge.call(() ->
+            client
+                .rule(name.path())
+                .thenApply(
+                    rule -> new StartedUpload(client.newUpload(name.path()), rule.redundancy())));
+    var pendingUpload = upload.pending();
+    var spans = new UploadBodyReader(body, expectedBytes, client.geometry(), hashers);
     CompletableFuture<?> earlier = completedFuture(Ack.OK);
     CompletableFuture<?> appended = earlier;
-    long sizeBytes = 0;
-    var in = new PushbackInputStream(body);
     try {
       while (true) {
-        var bytes = read(in, spanBytes, Math.max(expectedBytes, sizeBytes) >= spanBytes);
-        digest.update(bytes.asByteBuffer());
-        sizeBytes += bytes.byteSize();
-        var kept = redundancy.forFileSize(Math.max(expectedBytes, sizeBytes));
-        int next = bytes.byteSize() < spanBytes ? -1 : in.read();
+        var span = spans.next();
+        var kept = upload.redundancy().forFileSize(Math.max(expectedBytes, spans.sizeBytes()));
         var _ = EventLoopBridge.await(earlier);
-        if (next < 0) {
-          var etag = EtagCalculator.of(digest);
+        if (!spans.hasNext()) {
+          var etag = spans.etag();
           var change = atEnd.get();
-          var reply = bridge.call(() -> pendingUpload.finish(bytes, kept, etag, name, change));
+          var reply = bridge.call(() -> pendingUpload.finish(span, kept, etag, name, change));
           prefetched.add(reply);
-          return new UploadResult(reply, sizeBytes, etag);
+          return new UploadResult(reply, spans.sizeBytes(), etag);
         }
         earlier = appended;
-        in.unread(next);
-        appended = bridge.start(() -> pendingUpload.append(bytes, kept));
+        appended = bridge.start(() -> pendingUpload.append(span, kept));
       }
     } catch (IOException | RuntimeException e) {
       var last = CompletableFuture.allOf(earlier, appended).handle((_, _) -> Ack.OK);
       cleanUp(() -> last.thenComposeAsync(_ -> pendingUpload.discard(), client.loop()));
       throw e;
     }
-  }
-
-  /// Reads up to `spanBytes`, without allocating a full span for a small file or intermediate
-  /// buffers for a large one.
-  private static MemorySegment read(InputStream body, int spanBytes, boolean large)
-      throws IOException {
-    if (!large) {
-      return MemorySegment.ofArray(body.readNBytes(spanBytes));
-    }
-    var span = new byte[spanBytes];
-    return MemorySegment.ofArray(span).asSlice(0, body.readNBytes(span, 0, spanBytes));
   }
 
   /// Waits also on a thread that was interrupted, as by Ctrl-C.

@@ -1,13 +1,15 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.block.aio.Payload;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.ByteBuffer;
+import java.lang.foreign.MemorySegment;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,22 +19,35 @@ final class DownloadCache {
   /// The buffers of one read. Its fields are guarded by the cache.
   final class Entry {
     private final long bytes;
-    private @Nullable CompletableFuture<List<ByteBuffer>> data;
+    private @Nullable CompletableFuture<List<Payload>> data;
 
     /// Guarantees progress: a download that waits for an entry gets to read from it once.
     private boolean isPinned;
 
-    private Entry(long bytes, CompletableFuture<List<ByteBuffer>> data, boolean isPinned) {
+    private Entry(long bytes, CompletableFuture<List<Payload>> data, boolean isPinned) {
       this.bytes = bytes;
       this.data = data;
       this.isPinned = isPinned;
     }
 
-    /// Waits for the buffers, which the caller must not keep. Empty if they were evicted.
-    Optional<List<ByteBuffer>> await() throws IOException {
+    /// Waits for the data, and fills `target` with its bytes from `offset` on. Returns false if it
+    /// was evicted.
+    boolean copyTo(long offset, MemorySegment target) throws IOException {
       var pending = setPinned(this, true);
       try {
-        return pending == null ? Optional.empty() : Optional.of(EventLoopBridge.await(pending));
+        if (pending == null) {
+          return false;
+        }
+        long start = -offset;
+        for (var part : EventLoopBridge.await(pending)) {
+          long from = Math.max(0, start);
+          long to = Math.min(target.byteSize(), start + part.byteSize());
+          if (from < to) {
+            MemorySegment.copy(part.segment(), from - start, target, from, to - from);
+          }
+          start += part.byteSize();
+        }
+        return true;
       } finally {
         var _ = setPinned(this, false);
       }
@@ -52,14 +67,14 @@ final class DownloadCache {
 
   /// Starts a read if half of the cache stays free, so that reading ahead evicts nothing.
   synchronized Optional<Entry> readAhead(
-      long bytes, Supplier<CompletableFuture<List<ByteBuffer>>> read) {
+      long bytes, Supplier<CompletableFuture<List<Payload>>> read) {
     return usedBytes + bytes > capacityBytes / 2
         ? Optional.empty()
         : Optional.of(add(bytes, read.get(), false));
   }
 
   /// Starts a read that the caller awaits next. Waits only for other reads, never for a consumer.
-  synchronized Entry read(long bytes, Supplier<CompletableFuture<List<ByteBuffer>>> read)
+  synchronized Entry read(long bytes, Supplier<CompletableFuture<List<Payload>>> read)
       throws InterruptedIOException {
     try {
       while (usedBytes > 0 && usedBytes + bytes > capacityBytes) {
@@ -91,7 +106,7 @@ final class DownloadCache {
     return usedBytes;
   }
 
-  private Entry add(long bytes, CompletableFuture<List<ByteBuffer>> data, boolean isPinned) {
+  private Entry add(long bytes, CompletableFuture<List<Payload>> data, boolean isPinned) {
     var entry = new Entry(bytes, data, isPinned);
     entries.add(entry);
     usedBytes += bytes;
@@ -99,7 +114,7 @@ final class DownloadCache {
     return entry;
   }
 
-  private synchronized @Nullable CompletableFuture<List<ByteBuffer>> setPinned(
+  private synchronized @Nullable CompletableFuture<List<Payload>> setPinned(
       Entry entry, boolean isPinned) {
     entry.isPinned = isPinned;
     if (entry.data != null && !isPinned) {
@@ -110,7 +125,13 @@ final class DownloadCache {
   }
 
   private synchronized void evict(Entry entry) {
-    if (entries.remove(entry)) {
+    var data = entry.data;
+    if (data != null) {
+      // A stream may be closed during a read, whose payloads are then left to the collector.
+      if (!entry.isPinned && data.state() == Future.State.SUCCESS) {
+        data.resultNow().forEach(Payload::release);
+      }
+      entries.remove(entry);
       entry.data = null;
       usedBytes -= entry.bytes;
       notifyAll();

@@ -2,17 +2,18 @@ package io.lumeo.cluster.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.erasure.StripeParityCheck;
 import io.lumeo.cluster.erasure.StripeReader;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Stripe;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// Reads erasure-coded segments for [FileSegmentReader].
@@ -20,7 +21,7 @@ final class ErasureCodedSegmentReader {
   private record Row(Stripe stripe, int number) {}
 
   private final StripeReader stripes;
-  private final OutagePolicy outages;
+  private final FileClientContext context;
   private final int blockBytes;
 
   /// Neighboring chunks are checked concurrently and share rows.
@@ -29,11 +30,11 @@ final class ErasureCodedSegmentReader {
   ErasureCodedSegmentReader(FileClientContext context) {
     stripes =
         new StripeReader(context.loop(), context.network(), context.geometry(), context.timings());
-    outages = context.outages();
+    this.context = context;
     blockBytes = context.geometry().blockBytes();
   }
 
-  CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk, Stripe stripe) {
+  CompletableFuture<Payload> read(ChecksummedFileChunk chunk, Stripe stripe) {
     return FileClientContext.recover(
             stripes.read(stripe, chunk.offset(), chunk.lengthBytes()),
             failure ->
@@ -41,10 +42,11 @@ final class ErasureCodedSegmentReader {
                     chunk,
                     failure.code() == Code.DAMAGED
                         ? Code.DAMAGED
-                        : outages.failureCode(stripes.hasUnresponsiveNode(stripe)),
+                        : context.outages().failureCode(stripes.hasUnresponsiveNode(stripe)),
                     String.valueOf(failure.getMessage())))
-        .thenCompose(
-            bytes -> chunk.matches(bytes) ? completedFuture(bytes) : readWithout(chunk, stripe, 0));
+        .thenCompose(bytes -> chunk.verify(bytes, context))
+        .thenCompose(intact ->
+            intact.isPresent() ? completedFuture(intact.get()) : readWithout(chunk, stripe, 0));
   }
 
   /// Reads every fragment, parity too.
@@ -66,7 +68,11 @@ final class ErasureCodedSegmentReader {
     }
     checks.add(
         FileClientContext.recover(
-            read(chunk, stripe).thenApply(_ -> false),
+            read(chunk, stripe)
+                .thenApply(bytes -> {
+                  bytes.release();
+                  return false;
+                }),
             failure -> {
               boolean damaged = failure.code() == Code.DAMAGED;
               return completedFuture(
@@ -78,14 +84,19 @@ final class ErasureCodedSegmentReader {
   }
 
   /// Excludes each fragment in turn, using the upload checksum to find the silently corrupted one.
-  private CompletableFuture<MemorySegment> readWithout(
+  private CompletableFuture<Payload> readWithout(
       ChecksummedFileChunk chunk, Stripe stripe, int suspect) {
     if (suspect == stripe.fragments().size()) {
       return unreadable(chunk, Code.DAMAGED, "its fragments do not match the uploaded data");
     }
     var read = stripes.read(stripe.withoutFragment(suspect), chunk.offset(), chunk.lengthBytes());
-    return FileClientContext.recover(read.thenApply(chunk::matches), _ -> completedFuture(false))
-        .thenCompose(right -> right ? read : readWithout(chunk, stripe, suspect + 1));
+    return FileClientContext.recover(
+            read.thenCompose(bytes -> chunk.verify(bytes, context)),
+            _ -> completedFuture(Optional.empty()))
+        .thenCompose(intact ->
+            intact.isPresent()
+                ? completedFuture(intact.get())
+                : readWithout(chunk, stripe, suspect + 1));
   }
 
   private CompletableFuture<StripeParityCheck> check(Row row) {
@@ -112,7 +123,7 @@ final class ErasureCodedSegmentReader {
         .formatted(fragment + 1, stripe.code(), stripe.fragments().get(fragment).pid());
   }
 
-  private static CompletableFuture<MemorySegment> unreadable(
+  private static <T> CompletableFuture<T> unreadable(
       ChecksummedFileChunk chunk, Code code, String reason) {
     return ClusterException.failure(
         code,

@@ -11,6 +11,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Computes S3-compatible ETags. MD5 only identifies content here and provides no security.
 public final class EtagCalculator {
@@ -25,30 +26,7 @@ public final class EtagCalculator {
 
   /// Wraps a stream so that it fails with `INVALID` at its end unless the data has this ETag.
   public static InputStream verifying(String etag, InputStream bytes) {
-    return new DigestInputStream(bytes, digest()) {
-      private boolean verified;
-
-      @Override
-      public int read() throws IOException {
-        return checked(super.read());
-      }
-
-      @Override
-      public int read(byte[] target, int offset, int length) throws IOException {
-        return checked(super.read(target, offset, length));
-      }
-
-      private int checked(int result) throws ClusterException {
-        if (result < 0 && !verified) {
-          if (!of(digest).equalsIgnoreCase(etag)) {
-            throw new ClusterException(
-                Code.INVALID, "the received data does not match the given MD5; send it again");
-          }
-          verified = true;
-        }
-        return result;
-      }
-    };
+    return new VerifyingStream(etag, bytes);
   }
 
   static MessageDigest digest() {
@@ -75,5 +53,43 @@ public final class EtagCalculator {
 
   static boolean isMultipart(String etag) {
     return etag.contains("-");
+  }
+
+  private static final class VerifyingStream extends DigestInputStream implements Md5VerifyingBody {
+    private final String etag;
+    private Supplier<byte[]> md5 = () -> digest.digest();
+    private boolean verified;
+
+    VerifyingStream(String etag, InputStream bytes) {
+      super(bytes, digest());
+      this.etag = etag;
+    }
+
+    @Override
+    public void useMd5(Supplier<byte[]> shared) {
+      on(false);
+      md5 = shared;
+    }
+
+    @Override
+    public int read() throws IOException {
+      return checked(super.read());
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+      return checked(super.read(target, offset, length));
+    }
+
+    private int checked(int result) throws ClusterException {
+      if (result < 0 && !verified) {
+        if (!HexFormat.of().formatHex(md5.get()).equalsIgnoreCase(etag)) {
+          throw new ClusterException(
+              Code.INVALID, "the received data does not match the given MD5; send it again");
+        }
+        verified = true;
+      }
+      return result;
+    }
   }
 }

@@ -42,6 +42,14 @@ record FileClientContext(
     return callMaster(new ClusterFileRequest.ApplyChange(uniqueNumber(), change));
   }
 
+  /// Runs work that reads so many bytes: off the loop, which also serves volumes, unless they are
+  /// few.
+  <T> CompletableFuture<T> compute(long lengthBytes, Supplier<T> work) {
+    return geometry.isBulk(lengthBytes)
+        ? loop.runBlocking(work::get)
+        : CompletableFuture.completedFuture(work.get());
+  }
+
   long uniqueNumber() {
     return loop.random().nextLong(1, Long.MAX_VALUE);
   }

@@ -1,9 +1,10 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.block.aio.Payload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -20,10 +21,10 @@ final class FileDownloadStream extends InputStream {
 
   /// See [FileVersionReader#read].
   interface RangeReader {
-    CompletableFuture<List<ByteBuffer>> read(long position, int lengthBytes);
+    CompletableFuture<List<Payload>> read(long position, int lengthBytes);
   }
 
-  private record Window(long end, DownloadCache.Entry entry) {}
+  private record Window(long start, long end, DownloadCache.Entry entry) {}
 
   private final DownloadCache cache;
   private final RangeReader reader;
@@ -63,12 +64,7 @@ final class FileDownloadStream extends InputStream {
     if (position == end) {
       return -1;
     }
-    int count = 0;
-    for (var buffer : awaitWindow()) {
-      int part = Math.min(length - count, buffer.remaining());
-      buffer.get(target, offset + count, part);
-      count += part;
-    }
+    int count = readFromWindow(MemorySegment.ofArray(target).asSlice(offset, length));
     position += count;
     if (position == windows.element().end()) {
       cache.release(windows.remove().entry());
@@ -95,19 +91,21 @@ final class FileDownloadStream extends InputStream {
     releaseWindows();
   }
 
-  private List<ByteBuffer> awaitWindow() throws IOException {
+  private int readFromWindow(MemorySegment target) throws IOException {
     while (true) {
       readAhead();
       if (windows.isEmpty()) {
         int length = lengthAt(position, chunkBytes);
         windows.add(
             new Window(
+                position,
                 position + length,
                 cache.read(memoryBytes(length), () -> reader.read(position, length))));
       }
-      var buffers = windows.element().entry().await();
-      if (buffers.isPresent()) {
-        return buffers.get();
+      var window = windows.element();
+      int count = (int) Math.min(target.byteSize(), window.end() - position);
+      if (window.entry().copyTo(position - window.start(), target.asSlice(0, count))) {
+        return count;
       }
       releaseWindows();
     }
@@ -121,7 +119,7 @@ final class FileDownloadStream extends InputStream {
       if (entry.isEmpty()) {
         return;
       }
-      windows.add(new Window(from + length, entry.get()));
+      windows.add(new Window(from, from + length, entry.get()));
     }
   }
 

@@ -3,18 +3,19 @@ package io.lumeo.cluster.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.problem.RemedyAction;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
@@ -43,9 +44,10 @@ final class FileSegmentReader {
     this.erasureReader = new ErasureCodedSegmentReader(context);
   }
 
-  /// Reads verified data from the first intact replica. Fails with `DAMAGED` if all replicas are
-  /// corrupt, and otherwise with the [OutagePolicy#failureCode]; the segment may then have moved.
-  CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk) {
+  /// Reads verified data, which the caller owns, from the first intact replica. Fails with
+  /// `DAMAGED` if all replicas are corrupt, and otherwise with the [OutagePolicy#failureCode]; the
+  /// segment may then have moved.
+  CompletableFuture<Payload> read(ChecksummedFileChunk chunk) {
     var stripe = chunk.segment().stripe();
     return stripe == null
         ? read(chunk, readOrder(chunk), new ArrayList<>(), new ArrayList<>())
@@ -66,17 +68,21 @@ final class FileSegmentReader {
           DamagedFileRange.of(
               chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
     }
-    var reads = new ArrayList<CompletableFuture<Boolean>>();
+    var reads = new ArrayList<CompletableFuture<?>>();
     for (var replica : replicas) {
       reads.add(
           FileClientContext.recover(
-              read(chunk, replica).thenApply(bytes -> verify(chunk, replica, bytes, defects)),
-              failure -> completedFuture(defects.add(toDefect(chunk, replica, failure)))));
+              readVerified(chunk, replica, defects)
+                  .thenAccept(it -> it.ifPresent(Payload::release)),
+              failure -> {
+                defects.add(toDefect(chunk, replica, failure));
+                return completedFuture(null);
+              }));
     }
     return FileClientContext.all(reads).thenApply(_ -> defects);
   }
 
-  private CompletableFuture<MemorySegment> read(
+  private CompletableFuture<Payload> read(
       ChecksummedFileChunk chunk,
       List<ReplicaLocation> rest,
       List<DamagedFileRange> defects,
@@ -86,13 +92,14 @@ final class FileSegmentReader {
     }
     var replica = rest.getFirst();
     var others = rest.subList(1, rest.size());
-    var reply = read(chunk, replica);
+    var reply = readVerified(chunk, replica, defects);
     return context.handle(
         reply,
         () ->
-            verify(chunk, replica, reply.resultNow(), defects)
-                ? reply
-                : read(chunk, others, defects, failures),
+            reply
+                .resultNow()
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> read(chunk, others, defects, failures)),
         failure -> {
           defects.add(toDefect(chunk, replica, failure));
           failures.add(failure);
@@ -100,21 +107,20 @@ final class FileSegmentReader {
         });
   }
 
-  /// Whether the bytes match the checksum from the upload. Adds a defect if they do not.
-  private static boolean verify(
-      ChecksummedFileChunk chunk,
-      ReplicaLocation replica,
-      MemorySegment bytes,
-      List<DamagedFileRange> defects) {
-    boolean intact = chunk.matches(bytes);
-    if (!intact) {
-      defects.add(DamagedFileRange.ofSilentDamage(chunk, replica.node(), UPLOAD_MISMATCH));
-    }
-    return intact;
+  /// Returns the bytes if they match the checksum from the upload, and adds a defect otherwise.
+  private CompletableFuture<Optional<Payload>> readVerified(
+      ChecksummedFileChunk chunk, ReplicaLocation replica, List<DamagedFileRange> defects) {
+    return read(chunk, replica)
+        .thenCompose(bytes -> chunk.verify(bytes, context))
+        .thenApply(intact -> {
+          if (intact.isEmpty()) {
+            defects.add(DamagedFileRange.ofSilentDamage(chunk, replica.node(), UPLOAD_MISMATCH));
+          }
+          return intact;
+        });
   }
 
-  private CompletableFuture<MemorySegment> read(
-      ChecksummedFileChunk chunk, ReplicaLocation replica) {
+  private CompletableFuture<Payload> read(ChecksummedFileChunk chunk, ReplicaLocation replica) {
     var slot = chunk.segment().slot();
     var request =
         new DatanodeRequest.Read(
@@ -124,8 +130,12 @@ final class FileSegmentReader {
             chunk.offset(),
             chunk.lengthBytes());
     var timeout = context.timings().replica().multipliedBy(replica.down() ? 1 : 3);
+    var network =
+        context.geometry().isBulk(chunk.lengthBytes())
+            ? context.network().bulk()
+            : context.network();
     return FileClientContext.recover(
-            context.network().call(replica.address(), request, timeout),
+            network.call(replica.address(), request, timeout),
             failure -> {
               if (failure.code() == Code.UNREACHABLE) {
                 unreachableNanos.put(replica.node(), context.loop().nanos());

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
@@ -19,19 +20,28 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Appends the spans of concurrent uploads to segments of one [RedundancyPolicy]. It keeps one
-/// segment attached, allocates another when that is full or fails, and releases it when idle.
+/// Appends the spans of concurrent uploads to segments of one [RedundancyPolicy]. It allocates a
+/// segment when it has none, and releases one that is full, failed or idle.
+///
+/// A segment is on as many disks as it has replicas. When concurrent uploads queue up, the writer
+/// opens more segments, until they can cover all datanodes.
 final class FileSegmentWriter {
   /// How many segments a span is tried in.
   private static final int MAX_ATTEMPTS = 4;
+
+  /// With two spans each, they fill the memory that a gateway has for unflushed writes.
+  private static final int MAX_OPEN_SEGMENTS = 8;
+
+  private static final String WRITE_TIMED_OUT =
+      "timed out writing to the datanodes; see " + RemedyAction.SHOW_CLUSTER.of().command();
 
   /// A segment whose volume is attached.
   private static final class OpenSegment {
@@ -40,7 +50,10 @@ final class FileSegmentWriter {
     long endBytes;
 
     /// Spans that are not committed yet. The lease is kept for them: it keeps the segment unsealed.
-    int pending;
+    long pendingBytes;
+
+    /// Spans that the replicas have not received yet. One upload has at most one.
+    long unwrittenBytes;
 
     boolean retired;
 
@@ -54,6 +67,10 @@ final class FileSegmentWriter {
       this.id = id;
       this.volume = volume;
       this.endBytes = endBytes;
+    }
+
+    List<String> datanodes() {
+      return volume.datanodes(0);
     }
   }
 
@@ -74,7 +91,12 @@ final class FileSegmentWriter {
   /// epoch of the first, and so could write over spans that may yet be committed.
   private final Map<Long, CompletableFuture<Ack>> attached;
 
-  private @Nullable OpenSegment current;
+  /// The segments that accept spans, the oldest first.
+  private final List<OpenSegment> current = new ArrayList<>();
+
+  /// Whether it has recently found that another segment would not help.
+  private boolean hasEnoughSegments;
+
   private CompletableFuture<Ack> allocation = completedFuture(Ack.OK);
   private long failedSegment;
   private long avoided;
@@ -92,57 +114,88 @@ final class FileSegmentWriter {
     this.redundancy = redundancy;
   }
 
-  /// Writes and flushes a span, then commits the change that refers to it.
+  /// Writes and flushes a span, commits the change that refers to it, and releases its bytes.
   ///
-  /// @param bytes on the heap, at most [FileSpan#maxBytes]; must not be modified
   /// @param named the header to write if the span ends a file or part
   /// @param remedies for too few datanodes, given their number
   CompletableFuture<ClusterFileRequest.ChangeReply> store(
-      MemorySegment bytes,
-      List<Integer> checksums,
+      FileSpanData data,
       CommitOrder order,
       @Nullable FileSpanHeader named,
       IntFunction<CompletableFuture<List<Remedy>>> remedies,
       Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
-    var header = headerFor(bytes, checksums, named);
-    return context
-        .outages()
-        .run(() -> new SpanWrite(bytes, checksums, order, header, remedies, change).begin());
+    var header = headerFor(data, named);
+    return FileClientContext.andFinally(
+        context.outages().run(() -> new SpanWrite(data, order, header, remedies, change).begin()),
+        data.bytes()::release);
   }
 
-  /// Releases the segment so that another writer can append to it.
+  /// Releases the segments so that other writers can append to them.
   CompletableFuture<Ack> release() {
-    if (current != null) {
-      retire(current);
-    }
+    List.copyOf(current).forEach(this::retire);
     return FileClientContext.all(List.copyOf(attached.values()));
   }
 
   /// Puts the next spans into another segment than this one.
   void avoid(long segment) {
     avoided = segment;
-    if (current != null && current.id == segment) {
-      retire(current);
-    }
+    current.stream().filter(open -> open.id == segment).findAny().ifPresent(this::retire);
   }
 
   /// A full span omits the header if possible, so that it is block-aligned.
-  private @Nullable FileSpanHeader headerFor(
-      MemorySegment bytes, List<Integer> checksums, @Nullable FileSpanHeader named) {
+  private @Nullable FileSpanHeader headerFor(FileSpanData data, @Nullable FileSpanHeader named) {
     int maxBytes = FileSpan.maxBytes(context.geometry());
     if (!FileSpanHeader.isEnabled(context.geometry())) {
       return null;
     } else if (named != null && named.sizeBytes() <= maxBytes) {
       return named;
     }
-    return bytes.byteSize() == maxBytes && !FileSpanHeader.containsMagic(bytes)
-        ? null
-        : FileSpanHeader.unnamed((int) bytes.byteSize(), checksums);
+    return data.needsHeader() ? FileSpanHeader.unnamed(data.lengthBytes(), data.checksums()) : null;
+  }
+
+  /// Compares whole chunks and prefers the oldest, so that small files share their flushes, and
+  /// surplus segments become idle.
+  private @Nullable OpenSegment leastBusySegment() {
+    int chunkBytes = FileSpan.chunkBytes(context.geometry());
+    OpenSegment best = null;
+    long bestChunks = Long.MAX_VALUE;
+    for (var open : current) {
+      long chunks = perDatanode(open, it -> it.pendingBytes) / chunkBytes;
+      if (chunks < bestChunks) {
+        best = open;
+        bestChunks = chunks;
+      }
+    }
+    return best;
+  }
+
+  /// Compaction stays in one segment, because it works in the datanodes' reserve.
+  private boolean wantsAnotherSegment(OpenSegment leastBusy) {
+    return !forCompaction
+        && !hasEnoughSegments
+        && allocation.isDone()
+        && perDatanode(leastBusy, it -> it.unwrittenBytes)
+            >= FileSpan.maxBytes(context.geometry()) / 2;
+  }
+
+  /// The mean of `bytes` on the datanodes of `open`. It includes the other segments there, which
+  /// share their disks.
+  private long perDatanode(OpenSegment open, ToLongFunction<OpenSegment> bytes) {
+    var nodes = open.datanodes();
+    if (nodes.isEmpty()) {
+      return bytes.applyAsLong(open);
+    }
+    long total = 0;
+    for (var other : current) {
+      total +=
+          bytes.applyAsLong(other) * other.datanodes().stream().filter(nodes::contains).count();
+    }
+    return total / nodes.size();
   }
 
   /// An in-progress write of one span.
   private final class SpanWrite {
-    private final MemorySegment bytes;
+    private final Payload bytes;
     private final List<Integer> checksums;
     private final CommitOrder order;
     private final Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change;
@@ -157,14 +210,13 @@ final class FileSegmentWriter {
     private boolean isBlocked;
 
     SpanWrite(
-        MemorySegment bytes,
-        List<Integer> checksums,
+        FileSpanData data,
         CommitOrder order,
         @Nullable FileSpanHeader header,
         IntFunction<CompletableFuture<List<Remedy>>> remedies,
         Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
-      this.bytes = bytes;
-      this.checksums = checksums;
+      this.bytes = data.bytes();
+      this.checksums = data.checksums();
       this.order = order;
       this.change = change;
       this.header = header;
@@ -173,11 +225,15 @@ final class FileSegmentWriter {
     }
 
     CompletableFuture<ClusterFileRequest.ChangeReply> begin() {
-      var open = current;
+      var open = leastBusySegment();
       if (open == null) {
         if (allocation.isDone()) {
           allocation = allocateSegment(tooFull);
         }
+        return context.handle(allocation, this::begin, this::retry);
+      }
+      if (wantsAnotherSegment(open)) {
+        allocation = allocateAnotherSegment(tooFull);
         return context.handle(allocation, this::begin, this::retry);
       }
       int offset = offsetIn(open);
@@ -187,13 +243,13 @@ final class FileSegmentWriter {
         return begin();
       }
       open.endBytes = offset + bytes.byteSize();
-      open.pending++;
+      open.pendingBytes += bytes.byteSize();
       return FileClientContext.andFinally(
           context.handle(
               write(open, offset),
               () -> order.earlier().thenCompose(_ -> commit(open, offset)),
               failure -> retryElsewhere(open, failure)),
-          () -> onSpanFinished(open));
+          () -> onSpanFinished(open, bytes.byteSize()));
     }
 
     /// The spans of large files begin at a block, so that datanodes write whole ones.
@@ -212,12 +268,14 @@ final class FileSegmentWriter {
 
     private CompletableFuture<Ack> write(OpenSegment open, int offset) {
       boolean small = checksums.size() == 1;
-      var written = open.volume.write(offset - headerBytes, withHeader(open, offset), small);
+      open.unwrittenBytes += bytes.byteSize();
+      var written =
+          FileClientContext.andFinally(
+              writeWithHeader(open, offset, small), () -> open.unwrittenBytes -= bytes.byteSize());
       var durable =
           context.withTimeout(
               context.timings().lease().multipliedBy(20),
-              "timed out writing to the datanodes; see %s"
-                  .formatted(RemedyAction.SHOW_CLUSTER.of().command()),
+              WRITE_TIMED_OUT,
               small ? written : written.thenCompose(_ -> flush(open)));
       watchDatanodes(durable);
       return durable;
@@ -263,16 +321,40 @@ final class FileSegmentWriter {
       return flushed;
     }
 
-    private MemorySegment withHeader(OpenSegment open, int offset) {
+    /// Of a span that is larger than a block, only the bytes in the header's last block are copied.
+    /// Replicas apply the two writes in order, like the parts of any large write.
+    private CompletableFuture<Ack> writeWithHeader(OpenSegment open, int offset, boolean through) {
       if (header == null) {
-        return bytes;
+        return writeAndRelease(open, offset, bytes.retain(), through);
       }
+      int blockBytes = context.geometry().blockBytes();
+      int copied =
+          bytes.byteSize() <= blockBytes
+              ? (int) bytes.byteSize()
+              : Math.floorMod(-offset, blockBytes);
       var encoded =
           header.encode(ReplicaLabel.key(FileSegment.volume(open.id)), offset - headerBytes);
-      var both =
-          MemorySegment.ofArray(Arrays.copyOf(encoded, headerBytes + (int) bytes.byteSize()));
-      both.asSlice(headerBytes).copyFrom(bytes);
-      return both;
+      var both = Payload.allocate(headerBytes + copied, 0);
+      both.segment().copyFrom(MemorySegment.ofArray(encoded));
+      MemorySegment.copy(bytes.segment(), 0, both.segment(), headerBytes, copied);
+      var first = writeAndRelease(open, offset - headerBytes, both, through);
+      if (copied == bytes.byteSize()) {
+        return first;
+      }
+      var rest = bytes.slice(copied, bytes.byteSize() - copied).retain();
+      return FileClientContext.all(
+          List.of(first, writeAndRelease(open, offset + copied, rest, through)));
+    }
+
+    /// A write that was given up may outlive the span, so each owns its bytes.
+    private static CompletableFuture<Ack> writeAndRelease(
+        OpenSegment open, int offset, Payload data, boolean through) {
+      return open.volume
+          .write(offset, data, through)
+          .thenApply(written -> {
+            data.release();
+            return written;
+          });
     }
 
     private CompletableFuture<ClusterFileRequest.ChangeReply> commit(OpenSegment open, int offset) {
@@ -320,6 +402,27 @@ final class FileSegmentWriter {
     }
   }
 
+  /// Never fails, because the open segments can take the span.
+  private CompletableFuture<Ack> allocateAnotherSegment(List<Long> tooFull) {
+    return FileClientContext.recover(
+        context
+            .tryMaster(new ClusterFileRequest.GetWriteCapacity())
+            .thenCompose(capacity -> {
+              // Placement balances space, so two segments may differ in only one datanode.
+              int useful = capacity.inService() - redundancy.replicas() + 1;
+              return current.size() < Math.min(useful, MAX_OPEN_SEGMENTS) && !capacity.full()
+                  ? allocateSegment(tooFull)
+                  : pauseAllocation();
+            }),
+        _ -> pauseAllocation());
+  }
+
+  private CompletableFuture<Ack> pauseAllocation() {
+    hasEnoughSegments = true;
+    context.loop().schedule(context.timings().scan(), () -> hasEnoughSegments = false);
+    return completedFuture(Ack.OK);
+  }
+
   private CompletableFuture<Ack> allocateSegment(List<Long> tooFull) {
     var avoid = new ArrayList<>(attached.keySet());
     avoid.add(failedSegment);
@@ -357,8 +460,9 @@ final class FileSegmentWriter {
             return ClusterException.failure(
                 Code.LEASE_LOST, "the replica count of segment " + id + " has changed");
           }
-          current = new OpenSegment(id, volume, segment.endBytes());
-          retireWhenIdle(current);
+          var open = new OpenSegment(id, volume, segment.endBytes());
+          current.add(open);
+          retireWhenIdle(open);
           return completedFuture(Ack.OK);
         }),
         failure -> {
@@ -374,7 +478,7 @@ final class FileSegmentWriter {
         .schedule(
             context.timings().scan(),
             () -> {
-              if (open.pending == 0 && !open.used) {
+              if (open.pendingBytes == 0 && !open.used) {
                 retire(open);
               } else if (!open.retired) {
                 retireWhenIdle(open);
@@ -385,19 +489,20 @@ final class FileSegmentWriter {
   private void retire(OpenSegment open) {
     if (!open.retired) {
       open.retired = true;
-      current = null;
+      current.remove(open);
+      hasEnoughSegments = false;
       detachIfDone(open);
     }
   }
 
-  private void onSpanFinished(OpenSegment open) {
-    open.pending--;
+  private void onSpanFinished(OpenSegment open, long lengthBytes) {
+    open.pendingBytes -= lengthBytes;
     open.used = true;
     detachIfDone(open);
   }
 
   private void detachIfDone(OpenSegment open) {
-    if (open.retired && open.pending == 0) {
+    if (open.retired && open.pendingBytes == 0) {
       removeWhenDetached(open.id, open.failed ? open.volume.abandon() : open.volume.detach());
     }
   }

@@ -6,8 +6,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,6 +36,9 @@ record FileSpanHeader(Instant at, UploadedFileOrPart name, String etag, List<Fil
   /// `LumeoNt1`.
   static final long MAGIC = 0x4c756d656f4e7431L;
 
+  private static final long MAGIC_IN_MEMORY =
+      ByteOrder.nativeOrder().equals(ByteOrder.BIG_ENDIAN) ? MAGIC : Long.reverseBytes(MAGIC);
+
   /// A header that records only the span's length and checksums, so that a scan does not parse its
   /// data as a header.
   static FileSpanHeader unnamed(int lengthBytes, List<Integer> checksums) {
@@ -51,9 +56,8 @@ record FileSpanHeader(Instant at, UploadedFileOrPart name, String etag, List<Fil
 
   /// Whether these bytes, if block-aligned, contain something that resembles a header.
   static boolean containsMagic(MemorySegment bytes) {
-    var longs = bytes.asByteBuffer().asLongBuffer();
-    while (longs.hasRemaining()) {
-      if (longs.get() == MAGIC) {
+    for (long i = 0, count = bytes.byteSize() / Long.BYTES; i < count; i++) {
+      if (bytes.getAtIndex(ValueLayout.JAVA_LONG_UNALIGNED, i) == MAGIC_IN_MEMORY) {
         return true;
       }
     }

@@ -138,7 +138,7 @@ final class FileSpanHeaderScanner {
       int spanBytes = FileSpan.maxBytes(geometry);
       for (; next <= Math.min(offset, end - chunkBytes); next += geometry.blockBytes()) {
         checksumByOffset.put(
-            next, FileSpanChecksums.ofChunk(MemorySegment.ofBuffer(window.at(next, chunkBytes))));
+            next, FileSpanData.checksum(MemorySegment.ofBuffer(window.at(next, chunkBytes))));
         int start = next + chunkBytes - spanBytes;
         if (checksumByOffset.containsKey(start)) {
           var checksums =

@@ -3,12 +3,11 @@ package io.lumeo.cluster.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
-import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -38,11 +37,11 @@ public final class FileVersionReader {
     this.version = version;
   }
 
-  /// Reads a range of the file, as consecutive buffers that are backed by arrays. Fails with
-  /// `DAMAGED` if all replicas are corrupt, and with `FAILED` if none responds for several seconds,
-  /// unless the client [waits][AsyncFileClient#waitThroughOutages].
-  public CompletableFuture<List<ByteBuffer>> read(long position, int lengthBytes) {
-    var parts = new TreeMap<Long, ByteBuffer>();
+  /// Reads a range of the file, as consecutive payloads that the caller owns. Fails with `DAMAGED`
+  /// if all replicas are corrupt, and with `FAILED` if none responds for several seconds, unless
+  /// the client [waits][AsyncFileClient#waitThroughOutages].
+  public CompletableFuture<List<Payload>> read(long position, int lengthBytes) {
+    var parts = new TreeMap<Long, Payload>();
     long end = position + lengthBytes;
     return forEachChunk(
             position,
@@ -51,9 +50,8 @@ public final class FileVersionReader {
                 readThroughOutages(chunk)
                     .thenAccept(bytes -> {
                       long from = Math.max(position, chunk.position());
-                      var part =
-                          bytes.asSlice(from - chunk.position(), Math.min(end, chunk.end()) - from);
-                      parts.put(from, part.asByteBuffer());
+                      long to = Math.min(end, chunk.end());
+                      parts.put(from, bytes.slice(from - chunk.position(), to - from));
                     }))
         .thenApply(_ -> List.copyOf(parts.values()));
   }
@@ -95,11 +93,11 @@ public final class FileVersionReader {
         : done.thenCompose(_ -> locate(rest)).thenCompose(_ -> forEachChunk(rest, end, work));
   }
 
-  private CompletableFuture<MemorySegment> readThroughOutages(ChecksummedFileChunk chunk) {
+  private CompletableFuture<Payload> readThroughOutages(ChecksummedFileChunk chunk) {
     return context.outages().run(() -> read(chunk, 0));
   }
 
-  private CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk, int failures) {
+  private CompletableFuture<Payload> read(ChecksummedFileChunk chunk, int failures) {
     return FileClientContext.recover(
         segments.read(chunk),
         failure ->

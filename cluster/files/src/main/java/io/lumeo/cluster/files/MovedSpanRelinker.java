@@ -339,7 +339,10 @@ final class MovedSpanRelinker {
         } else {
           files
               .readRange(file.id(), span.position(), span.span().lengthBytes())
-              .forEach(digest::update);
+              .forEach(part -> {
+                digest.update(part.segment().asByteBuffer());
+                part.release();
+              });
         }
       }
       etags.add(EtagCalculator.of(digest));

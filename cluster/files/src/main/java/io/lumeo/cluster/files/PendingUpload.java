@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -26,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Calls may be pipelined: a span is sent while the previous one is flushed, and spans commit in
 /// order. After one call fails, all later calls fail.
 ///
-/// Confined to the loop of its [AsyncFileClient]. Data must be on the heap, at most
-/// [FileSpan#maxBytes] per call, and never modified.
+/// Confined to the loop of its [AsyncFileClient].
 public final class PendingUpload {
   private final FileClientContext context;
   private final Function<RedundancyPolicy, FileSegmentWriter> writers;
@@ -57,16 +55,16 @@ public final class PendingUpload {
 
   /// Appends at least one byte. After a failure the upload must be discarded.
   public CompletableFuture<ClusterFileRequest.ChangeReply> append(
-      MemorySegment bytes, RedundancyPolicy redundancy) {
+      FileSpanData data, RedundancyPolicy redundancy) {
     if (!begun) {
       begun = true;
       scheduleRenewal();
     }
     int index = spans++;
     return store(
-        bytes,
+        data,
         redundancy,
-        _ -> null,
+        () -> null,
         written -> {
           locations.put(index, written.span());
           return new ClusterFileChange.AppendSpan(id, index, written);
@@ -76,16 +74,16 @@ public final class PendingUpload {
   /// Appends the last bytes, if any, and commits the change that publishes the data. After a
   /// failure the upload must be discarded.
   public CompletableFuture<ClusterFileRequest.ChangeReply> finish(
-      MemorySegment bytes,
+      FileSpanData data,
       RedundancyPolicy redundancy,
       String etag,
       Function<ClusterFileChange.UploadContent, ClusterFileChange> change) {
-    return finish(bytes, redundancy, etag, UploadedFileOrPart.NONE, change);
+    return finish(data, redundancy, etag, UploadedFileOrPart.NONE, change);
   }
 
   /// Finishes the upload and records `name` in the last span's header.
   CompletableFuture<ClusterFileRequest.ChangeReply> finish(
-      MemorySegment bytes,
+      FileSpanData data,
       RedundancyPolicy redundancy,
       String etag,
       UploadedFileOrPart name,
@@ -96,14 +94,14 @@ public final class PendingUpload {
       lastWritten = lastCommitted.thenApply(_ -> Ack.OK);
     }
     var changed =
-        bytes.byteSize() == 0
+        data.lengthBytes() == 0
             ? lastCommitted.thenCompose(_ ->
                 context.change(
                     change.apply(new ClusterFileChange.UploadContent(id, spans, null, etag))))
             : store(
-                bytes,
+                data,
                 redundancy,
-                checksums -> named ? header(name, etag, (int) bytes.byteSize(), checksums) : null,
+                () -> named ? header(name, etag, data) : null,
                 written ->
                     change.apply(new ClusterFileChange.UploadContent(id, spans, written, etag)));
     return FileClientContext.andFinally(changed, () -> ended = true);
@@ -118,26 +116,22 @@ public final class PendingUpload {
         : completedFuture(Ack.OK);
   }
 
-  private FileSpanHeader header(
-      UploadedFileOrPart name, String etag, int lengthBytes, List<Integer> checksums) {
+  private FileSpanHeader header(UploadedFileOrPart name, String etag, FileSpanData last) {
     var all = new ArrayList<>(locations.values());
-    all.add(new FileSpan(0, 0, lengthBytes, checksums));
+    all.add(new FileSpan(0, 0, last.lengthBytes(), last.checksums()));
     return new FileSpanHeader(context.loop().now(), name, etag, all);
   }
 
   private CompletableFuture<ClusterFileRequest.ChangeReply> store(
-      MemorySegment bytes,
+      FileSpanData data,
       RedundancyPolicy redundancy,
-      Function<List<Integer>, @Nullable FileSpanHeader> header,
+      Supplier<@Nullable FileSpanHeader> header,
       Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
-    var checksums = FileSpanChecksums.of(bytes, context.geometry());
     var written = new CompletableFuture<Ack>();
     var order = new FileSegmentWriter.CommitOrder(lastCommitted, () -> written.complete(Ack.OK));
     var committed =
         lastWritten.thenCompose(_ ->
-            writers
-                .apply(redundancy)
-                .store(bytes, checksums, order, header.apply(checksums), this::remedies, change));
+            writers.apply(redundancy).store(data, order, header.get(), this::remedies, change));
     // If it fails before it is written, the next is not even begun.
     context
         .loop()

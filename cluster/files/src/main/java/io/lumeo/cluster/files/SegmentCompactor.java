@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -16,7 +17,6 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -104,30 +104,39 @@ final class SegmentCompactor {
   }
 
   private CompletableFuture<Ack> move(ClusterFileRequest.SpanPage page, FileSpan span) {
-    var copy = MemorySegment.ofArray(new byte[span.lengthBytes()]);
     var chunks = ChecksummedFileChunk.of(page, span, 0, context.geometry());
-    var reads =
-        chunks.stream()
-            .map(chunk -> reader.read(chunk).thenApply(copy.asSlice(chunk.position())::copyFrom))
-            .toList();
+    var reads = chunks.stream().map(reader::read).toList();
     var segment = chunks.getFirst().segment();
     var moved =
         FileClientContext.all(reads)
-            .thenCompose(_ -> readHeader(span, segment))
-            .thenCompose(header -> relocate(span, segment.redundancy(), copy, header.orElse(null)));
+            .thenCompose(_ -> context.compute(span.lengthBytes(), () -> join(span, reads)))
+            .thenCompose(copy ->
+                readHeader(span, segment)
+                    .thenCompose(
+                        header -> relocate(span, segment.redundancy(), copy, header.orElse(null))));
     return FileClientContext.recover(moved, cause -> skip(span, cause));
+  }
+
+  private FileSpanData join(FileSpan span, List<CompletableFuture<Payload>> chunks) {
+    var bytes = Payload.allocate(span.lengthBytes(), 0);
+    long at = 0;
+    for (var read : chunks) {
+      var chunk = read.resultNow();
+      chunk.moveTo(bytes.segment().asSlice(at));
+      at += chunk.byteSize();
+    }
+    return FileSpanData.of(bytes, context.geometry());
   }
 
   /// Writes the data of a span to another segment, and points all its references there.
   CompletableFuture<Ack> relocate(
-      FileSpan span, RedundancyPolicy policy, MemorySegment data, @Nullable FileSpanHeader header) {
+      FileSpan span, RedundancyPolicy policy, FileSpanData data, @Nullable FileSpanHeader header) {
     // A minimum that was lowered in an emergency must not apply to data that is already safe.
     var writer = writers.apply(policy.withCounts(ReplicaCounts.of(policy.replicas())));
     writer.avoid(span.segment());
     return writer
         .store(
             data,
-            span.checksums(),
             FileSegmentWriter.CommitOrder.UNORDERED,
             header,
             _ -> completedFuture(List.of()),
@@ -153,13 +162,14 @@ final class SegmentCompactor {
             ChecksummedFileChunk.unverified(
                 segment, end - FileSpanHeader.TAIL_BYTES, Integer.BYTES))
         .thenCompose(tail -> {
-          int length = tail.asByteBuffer().getInt();
+          int length = tail.moveToHeap().asByteBuffer().getInt();
           return length < FileSpanHeader.HEAD_BYTES || length > Math.min(end, maxBytes)
               ? completedFuture(Optional.empty())
               : reader
                   .read(ChecksummedFileChunk.unverified(segment, end - length, length))
                   .thenApply(bytes ->
-                      FileSpanHeader.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
+                      FileSpanHeader.decode(
+                              bytes.moveToHeap().toArray(JAVA_BYTE), key, end - length, geometry)
                           .filter(header -> !header.name().equals(UploadedFileOrPart.NONE))
                           .map(it ->
                               new FileSpanHeader(

@@ -43,10 +43,7 @@ class ClusterFileStorePrefetchTest implements RpcTransport {
           0,
           List.of(
               new FileSpan(
-                  1,
-                  0,
-                  DATA.length,
-                  List.of(FileSpanChecksums.ofChunk(MemorySegment.ofArray(DATA))))),
+                  1, 0, DATA.length, List.of(FileSpanData.checksum(MemorySegment.ofArray(DATA))))),
           List.of(
               new FileSegment(
                   1,

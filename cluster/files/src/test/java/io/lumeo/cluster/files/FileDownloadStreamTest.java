@@ -2,9 +2,10 @@ package io.lumeo.cluster.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -40,13 +41,18 @@ class FileDownloadStreamTest {
     assertThat(cache.usedBytes()).isZero();
   }
 
+  private Payload copy(long position, int length) {
+    return Payload.copyOf(MemorySegment.ofArray(file).asSlice(position, length));
+  }
+
   private FileDownloadStream open(int offset) {
     return new FileDownloadStream(
         cache,
         (position, length) -> {
           fetchedBytes += length;
           return CompletableFuture.completedFuture(
-              List.of(ByteBuffer.wrap(file, (int) position, length)));
+              List.of(
+                  copy(position, length / 2), copy(position + length / 2, length - length / 2)));
         },
         () -> {},
         CHUNK,

@@ -16,6 +16,7 @@ import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -45,14 +46,14 @@ class FileSegmentReaderTest {
       new FileSegment(
           1, 2, new RedundancyPolicy(2, null), new ExtentMapEntry(0, 1, 1, false, REPLICAS), null);
   private final ChecksummedFileChunk chunk =
-      new ChecksummedFileChunk(0, segment, 0, 2, FileSpanChecksums.ofChunk(GOOD));
+      new ChecksummedFileChunk(0, segment, 0, 2, FileSpanData.checksum(GOOD));
 
   @Test
   void aChecksumMismatchFallsBackToTheNextReplica() {
     var read = reader.read(chunk);
     answer(CORRUPT);
     answer(GOOD);
-    assertThat(read).isCompletedWithValue(GOOD);
+    assertThat(read.resultNow().segment()).isSameAs(GOOD);
   }
 
   @Test
@@ -83,6 +84,28 @@ class FileSegmentReaderTest {
         .allMatch(DamagedFileRange::silent)
         .extracting(DamagedFileRange::node)
         .containsExactly("b");
+  }
+
+  @Test
+  void aLargeChunkIsVerifiedOffTheLoop() {
+    var bytes = MemorySegment.ofArray(new byte[1 << 20]);
+    var read =
+        reader.read(new ChecksummedFileChunk(0, segment, 0, 1 << 20, FileSpanData.checksum(bytes)));
+    answer(MemorySegment.ofArray(new byte[1 << 20]).fill((byte) 1));
+    assertThat(network.pending()).as("the mismatch is not known yet").isEmpty();
+    clock.advance(Duration.ofSeconds(1));
+    answer(bytes);
+    assertThat(read).isNotDone();
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(read.resultNow().segment()).as("it is not copied").isSameAs(bytes);
+  }
+
+  @Test
+  void aVolumesSmallRequestsDoNotQueueBehindALargeChunk() {
+    assertThat(reader.read(chunk)).isNotDone();
+    assertThat(network.next().bulk()).isFalse();
+    assertThat(reader.read(ChecksummedFileChunk.unverified(segment, 0, 1 << 20))).isNotDone();
+    assertThat(network.next().bulk()).isTrue();
   }
 
   private void answer(MemorySegment bytes) {

@@ -1,10 +1,12 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
@@ -105,23 +107,37 @@ public final class AttachedVolume {
     return lease.hasEnded();
   }
 
+  /// The datanodes that a slot was last known to be on; none before its first write. Call this on
+  /// the gateway's loop.
+  public List<String> datanodes(int slot) {
+    return table.slot(slot).current().stream().map(ReplicaLocation::node).toList();
+  }
+
   /// Reads a range into a heap segment, which the caller must not modify.
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
+    return readParts(offset, lengthBytes).thenApply(ReadResult::moveToHeap);
+  }
+
+  CompletableFuture<ReadResult> readParts(long offset, int lengthBytes) {
     return runInRange(offset, lengthBytes, () -> reader.read(offset, lengthBytes));
   }
 
   /// Writes a range. Completes when every current replica has the bytes.
   ///
-  /// @param data on the heap; it is kept, and must never change
+  /// @param data is retained as long as necessary. The caller may release it if the write succeeds
   /// @param through whether it completes only when the bytes are durable
-  public CompletableFuture<Ack> write(long offset, MemorySegment data, boolean through) {
+  public CompletableFuture<Ack> write(long offset, Payload data, boolean through) {
     return change(
         offset,
         data.byteSize(),
         () -> writeBlocks(offset, data.byteSize()),
         piece ->
-            new PendingWrite.Bytes(
-                data.asSlice(piece.skippedBytes(), piece.lengthBytes()), through));
+            new PendingWrite.Bytes(data.slice(piece.skippedBytes(), piece.lengthBytes()), through));
+  }
+
+  /// Writes memory that never changes again.
+  public CompletableFuture<Ack> write(long offset, MemorySegment data, boolean through) {
+    return write(offset, Payload.of(data), through);
   }
 
   /// Zeroes a range.
@@ -160,14 +176,14 @@ public final class AttachedVolume {
   }
 
   /// A [#write] that is as durable as [#flushUnlessAsync] makes it.
-  public CompletableFuture<Ack> writeThroughUnlessAsync(long offset, MemorySegment data) {
+  public CompletableFuture<Ack> writeThroughUnlessAsync(long offset, Payload data) {
     return change(
         offset,
         data.byteSize(),
         () -> writeBlocks(offset, data.byteSize()),
         piece ->
             new PendingWrite.Bytes(
-                data.asSlice(piece.skippedBytes(), piece.lengthBytes()),
+                data.slice(piece.skippedBytes(), piece.lengthBytes()),
                 !context.datanodes().areAllAsync(table.slot(piece.slot()))));
   }
 
@@ -374,7 +390,7 @@ public final class AttachedVolume {
       long offset,
       long lengthBytes,
       IntSupplier maxBlocks,
-      Function<ExtentRange, PendingWrite.Payload> content) {
+      Function<ExtentRange, PendingWrite.Content> content) {
     return runInRange(
         offset,
         lengthBytes,

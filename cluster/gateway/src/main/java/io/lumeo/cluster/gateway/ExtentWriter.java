@@ -116,6 +116,15 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
         : session.applied();
   }
 
+  /// The last flushed write in the slot's generation, if this gateway has written in it. A replica
+  /// without that write was reverted.
+  @Nullable Long flushedIn(ExtentMapEntry slot) {
+    if (session != null && session.slot().generation() == slot.generation()) {
+      return session.durable();
+    }
+    return table.flushedIn(slot);
+  }
+
   /// The writes that a replica may lack because the session has stopped.
   UnflushedWriteOverlay overlay(ExtentRange piece) {
     return session != null && phase == Phase.OPENING
@@ -227,8 +236,9 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
     phase = Phase.OPENING;
     readable.complete(Ack.OK); // reads use the overlay until the next session
     long seen = slot().generation();
+    var flushed = flushedIn(slot());
     Function<VolumeLease, MasterRequest<ExtentMapEntry>> request =
-        id -> new MasterRequest.OpenSlot(id, index, seen, failed);
+        id -> new MasterRequest.OpenSlot(id, index, seen, failed, flushed);
     if (attempts == 0) {
       open(request, 0);
     } else {
@@ -333,7 +343,8 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
     var slot = closing.slot();
     session = null;
     phase = Phase.CLOSING;
-    context.loop().onComplete(lease.close(slot), _ -> onClosed(), this::abort);
+    table.onClosing(slot, closing.durable());
+    context.loop().onComplete(lease.close(slot, closing.durable()), _ -> onClosed(), this::abort);
   }
 
   private void onClosed() {

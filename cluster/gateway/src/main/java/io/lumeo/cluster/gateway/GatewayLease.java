@@ -182,11 +182,11 @@ final class GatewayLease {
   }
 
   /// Closes an extent, in one request with others that wait. Fails only if the lease ends.
-  CompletableFuture<Ack> close(ExtentMapEntry slot) {
+  CompletableFuture<Ack> close(ExtentMapEntry slot, long flushed) {
     var closed = new CompletableFuture<Ack>();
     closing.add(
         new PendingClose(
-            new MasterRequest.ExtentGeneration(slot.pid(), slot.generation()), closed));
+            new MasterRequest.ExtentGeneration(slot.pid(), slot.generation(), flushed), closed));
     if (closing.size() == 1) {
       context.loop().execute(() -> sendClose(0));
     }

@@ -122,6 +122,11 @@ final class GatewayWriteSession {
     return applied;
   }
 
+  /// The last sequence that every replica has flushed.
+  long durable() {
+    return durable;
+  }
+
   /// Whether the replicas may still lack acknowledged writes.
   boolean isReplaying() {
     return applied < replayed;
@@ -168,7 +173,7 @@ final class GatewayWriteSession {
 
   /// The unflushed changes that a read of `piece` must see.
   UnflushedWriteOverlay overlay(ExtentRange piece) {
-    return new UnflushedWriteOverlay(
+    return UnflushedWriteOverlay.retaining(
         Stream.concat(unflushed.stream(), inFlight.stream())
             .filter(it -> it.resolved.isDone() && !it.hasFailed() && it.piece.overlaps(piece))
             .toList());
@@ -360,7 +365,7 @@ final class GatewayWriteSession {
           applied,
           flushedByAll);
       durable++;
-      unflushed.remove().durable.complete(Ack.OK);
+      unflushed.remove().onDurable();
     }
   }
 

@@ -3,6 +3,7 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.time.Duration;
@@ -77,6 +78,8 @@ final class HedgedReplicaRead<R extends Record> {
     if (!result.isDone()) {
       replicas.subList(0, replicas.indexOf(replica)).forEach(context.datanodes()::avoid);
       result.complete(reply);
+    } else if (reply instanceof DatanodeRequest.DataReply(var late)) {
+      late.release();
     }
   }
 

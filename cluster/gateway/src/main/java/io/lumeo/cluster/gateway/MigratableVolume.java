@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.aio.Payload;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.gateway.LeaseLocation.Local;
 import io.lumeo.cluster.gateway.LeaseLocation.Remote;
@@ -13,6 +14,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -99,10 +101,14 @@ public final class MigratableVolume {
 
   /// Reads a range like [AttachedVolume#read], through the gateway that holds the lease.
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
+    return readParts(offset, lengthBytes).thenApply(ReadResult::moveToHeap);
+  }
+
+  CompletableFuture<ReadResult> readParts(long offset, int lengthBytes) {
     return run(
         new Request<>(
             RequestKind.READ,
-            volume -> volume.read(offset, lengthBytes),
+            volume -> volume.readParts(offset, lengthBytes),
             holder -> readFrom(holder, offset, lengthBytes)));
   }
 
@@ -360,8 +366,8 @@ public final class MigratableVolume {
     return Ack.OK;
   }
 
-  private CompletableFuture<MemorySegment> readFrom(Remote holder, long offset, int lengthBytes) {
-    var data = MemorySegment.ofArray(new byte[lengthBytes]);
+  private CompletableFuture<ReadResult> readFrom(Remote holder, long offset, int lengthBytes) {
+    var parts = new ArrayList<Payload>();
     var timeout = context.timings().replica().multipliedBy(3);
     var done = GatewayContext.done();
     for (var piece :
@@ -372,12 +378,16 @@ public final class MigratableVolume {
               holder.lease(), offset + piece.skippedBytes(), (int) piece.lengthBytes());
       done =
           done.thenCompose(_ -> context.network().call(holder.address(), request, timeout))
-              .thenApply(reply -> {
-                data.asSlice(piece.skippedBytes()).copyFrom(reply.bytes());
-                return Ack.OK;
+              .thenCompose(reply -> {
+                if (reply.bytes().byteSize() != piece.lengthBytes()) {
+                  return ClusterException.failure(
+                      Code.FAILED, "a gateway sent a reply of the wrong length");
+                }
+                parts.add(reply.bytes());
+                return GatewayContext.done();
               });
     }
-    return done.thenApply(_ -> data);
+    return done.thenApply(_ -> new ReadResult(parts));
   }
 
   /// Fails even if the holder agrees, so that the next attempt acquires the lease.

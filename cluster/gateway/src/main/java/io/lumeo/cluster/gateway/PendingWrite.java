@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -10,14 +11,14 @@ import java.util.concurrent.CompletableFuture;
 /// A write or a zeroing within one extent, which the gateway keeps until it is flushed.
 final class PendingWrite {
   /// The new content of the range.
-  sealed interface Payload {}
+  sealed interface Content {}
 
-  /// Data on the heap.
+  /// New data.
   ///
   /// @param through whether the write is acknowledged only once it is durable
-  record Bytes(MemorySegment data, boolean through) implements Payload {}
+  record Bytes(Payload data, boolean through) implements Content {}
 
-  record Zeroes(boolean punch) implements Payload {}
+  record Zeroes(boolean punch) implements Content {}
 
   final ExtentRange piece;
   final long submittedNanos;
@@ -33,13 +34,20 @@ final class PendingWrite {
   /// Whether a current replica may have applied it in an earlier session.
   boolean mayBeApplied;
 
-  private final Payload content;
+  private final Content content;
 
-  PendingWrite(ExtentRange piece, Payload content, long submittedNanos) {
+  PendingWrite(ExtentRange piece, Content content, long submittedNanos) {
     this.piece = piece;
     this.submittedNanos = submittedNanos;
     this.content = content;
     this.acknowledged = isWriteThrough() ? durable : new CompletableFuture<>();
+    data().retain();
+  }
+
+  /// Its data, which it owns until it is durable. A failed write may still be resent, so it leaves
+  /// its data to the garbage collector.
+  Payload data() {
+    return content instanceof Bytes bytes ? bytes.data() : Payload.EMPTY;
   }
 
   boolean isWriteThrough() {
@@ -76,7 +84,8 @@ final class PendingWrite {
     long end = Math.min(piece.offset() + piece.lengthBytes(), range.offset() + range.lengthBytes());
     var part = target.asSlice(start - range.offset(), end - start);
     switch (content) {
-      case Bytes bytes -> part.copyFrom(bytes.data().asSlice(start - piece.offset(), end - start));
+      case Bytes bytes ->
+          part.copyFrom(bytes.data().segment().asSlice(start - piece.offset(), end - start));
       case Zeroes _ -> part.fill((byte) 0);
     }
   }
@@ -89,6 +98,12 @@ final class PendingWrite {
     resolved.complete(Ack.OK);
     if (!isWriteThrough()) {
       acknowledged.complete(Ack.OK);
+    }
+  }
+
+  void onDurable() {
+    if (durable.complete(Ack.OK)) {
+      data().release();
     }
   }
 

@@ -1,8 +1,10 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.flow.FlowControlWindow;
 import java.time.Duration;
@@ -27,7 +29,13 @@ final class ReplicaChannel {
       long bytes,
       long submittedNanos,
       Runnable confirmed,
-      Consumer<ClusterException> failed) {}
+      Consumer<ClusterException> failed) {
+    /// The channel retains it, because a write that is sent twice may be flushed before the second
+    /// call ends.
+    Payload data() {
+      return request instanceof DatanodeRequest.Write write ? write.data() : Payload.EMPTY;
+    }
+  }
 
   private final GatewayContext context;
   private final String volume;
@@ -49,6 +57,7 @@ final class ReplicaChannel {
   }
 
   void send(Call call) {
+    call.data().retain();
     unsent.add(call);
     awaitWindow();
   }
@@ -83,6 +92,7 @@ final class ReplicaChannel {
   }
 
   void dropUnsent() {
+    unsent.forEach(call -> call.data().release());
     unsent.clear();
   }
 
@@ -137,6 +147,7 @@ final class ReplicaChannel {
           bulk,
           () -> {
             orderedInFlight--;
+            call.data().release();
             permit.release();
             awaitWindow();
           });

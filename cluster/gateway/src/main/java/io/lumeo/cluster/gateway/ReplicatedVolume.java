@@ -6,17 +6,22 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoCompletion;
+import io.lumeo.block.aio.IoQueue;
+import io.lumeo.block.aio.IoResult;
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -89,8 +94,8 @@ public final class ReplicatedVolume implements BlockDevice {
     check(offset, target.byteSize());
     while (true) {
       try {
-        target.copyFrom(
-            GatewayFutures.await(volume.read(offset, Math.toIntExact(target.byteSize()))));
+        GatewayFutures.await(volume.readParts(offset, Math.toIntExact(target.byteSize())))
+            .moveTo(target);
         return;
       } catch (StorageException.Unavailable e) {
         if (!waitsForReplicas || !isOutage(e)) {
@@ -103,19 +108,49 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
-    var data = copy(source);
+    var data = Payload.copyOf(source);
     GatewayFutures.await(volume.change(attached -> attached.write(offset, data, false)));
+    data.release();
+  }
+
+  /// Starts a request without taking a thread. It completes on `queue`, so that the gateway's loop
+  /// copies no data.
+  @Override
+  public void submit(
+      IoQueue.Direction direction,
+      long offset,
+      MemorySegment buffer,
+      IoQueue queue,
+      IoCompletion done) {
+    try {
+      switch (direction) {
+        case READ -> {
+          check(offset, buffer.byteSize());
+          var read = volume.readParts(offset, Math.toIntExact(buffer.byteSize()));
+          completeOn(queue, read, result -> result.moveTo(buffer), done);
+        }
+        case WRITE -> {
+          checkChange(offset, buffer.byteSize());
+          var data = Payload.copyOf(buffer);
+          var written = volume.change(attached -> attached.write(offset, data, false));
+          completeOn(queue, written, _ -> data.release(), done);
+        }
+      }
+    } catch (StorageException e) {
+      done.complete(IoResult.failed(e));
+    }
   }
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
-    var data = copy(source);
+    var data = Payload.copyOf(source);
     GatewayFutures.await(
         volume.change(attached ->
             honorsAsyncWal
                 ? attached.writeThroughUnlessAsync(offset, data)
                 : attached.write(offset, data, true)));
+    data.release();
   }
 
   @Override
@@ -187,6 +222,25 @@ public final class ReplicatedVolume implements BlockDevice {
     }
   }
 
+  private <T> void completeOn(
+      IoQueue queue, CompletableFuture<T> request, Consumer<T> onSuccess, IoCompletion done) {
+    Runnable complete =
+        () -> IoCompletion.passOn(it -> it.complete(resultOf(request, onSuccess)), done);
+    var _ = request.whenComplete((_, _) -> queue.execute(complete));
+  }
+
+  /// Leaves only the wait for the end of an outage to a blocking call.
+  private <T> IoResult resultOf(CompletableFuture<T> completed, Consumer<T> onSuccess) {
+    try {
+      onSuccess.accept(GatewayFutures.await(completed));
+      return IoResult.DONE;
+    } catch (StorageException.Unavailable e) {
+      return waitsForReplicas && isOutage(e) ? IoResult.failed(e) : IoResult.failedFinally(e);
+    } catch (IOException e) {
+      return IoResult.failedFinally(e);
+    }
+  }
+
   /// Whether a read has timed out because no replica answered.
   private boolean isOutage(StorageException failure) {
     return failure.getCause() instanceof ClusterException cause
@@ -218,11 +272,6 @@ public final class ReplicatedVolume implements BlockDevice {
 
   private static ExtentState state(BitSet mapped, int block) {
     return mapped.get(block) ? ExtentState.DATA : ExtentState.HOLE;
-  }
-
-  /// The one copy of a write: the gateway keeps it until it is flushed.
-  private static MemorySegment copy(MemorySegment source) {
-    return MemorySegment.ofArray(source.toArray(ValueLayout.JAVA_BYTE));
   }
 
   private void checkChange(long offset, long lengthBytes) throws StorageException {

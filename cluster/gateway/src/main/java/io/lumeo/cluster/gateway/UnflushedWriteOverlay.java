@@ -11,11 +11,23 @@ import java.util.List;
 record UnflushedWriteOverlay(List<PendingWrite> writes) {
   static final UnflushedWriteOverlay NONE = new UnflushedWriteOverlay(List.of());
 
+  /// Creates an overlay that keeps the data of `writes` until its [#release], even if they are
+  /// flushed meanwhile.
+  static UnflushedWriteOverlay retaining(List<PendingWrite> writes) {
+    writes.forEach(write -> write.data().retain());
+    return new UnflushedWriteOverlay(writes);
+  }
+
+  void release() {
+    writes.forEach(write -> write.data().release());
+  }
+
   DatanodeRequest.DataReply applyTo(DatanodeRequest.DataReply reply, ExtentRange range) {
-    if (writes.isEmpty()) {
-      return reply;
+    if (writes.isEmpty() || reply.bytes().byteSize() != range.lengthBytes()) {
+      return reply; // the reader rejects a reply of the wrong length
     }
-    var bytes = MemorySegment.ofArray(new byte[(int) range.lengthBytes()]).copyFrom(reply.bytes());
+    var bytes = MemorySegment.ofArray(new byte[(int) range.lengthBytes()]);
+    reply.bytes().moveTo(bytes);
     writes.forEach(write -> write.copyTo(bytes, range));
     return new DatanodeRequest.DataReply(bytes);
   }

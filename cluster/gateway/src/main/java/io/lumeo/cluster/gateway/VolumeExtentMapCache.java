@@ -10,16 +10,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// The gateway's cache of a volume's slot table. Only its own `OpenSlot` changes a slot's content.
 /// Repair moves replicas, which the gateway detects when a read fails.
 final class VolumeExtentMapCache {
   private static final int PAGE_SLOTS = 1024;
 
+  private record ClosedSession(long generation, long flushed) {}
+
   private final GatewayContext context;
   private final GatewayLease lease;
   private final List<ExtentMapEntry> slots = new ArrayList<>();
   private final Map<Integer, CompletableFuture<Ack>> refreshing = new HashMap<>();
+  private final Map<Integer, ClosedSession> closed = new HashMap<>();
 
   VolumeExtentMapCache(GatewayContext context, GatewayLease lease) {
     this.context = context;
@@ -56,6 +60,19 @@ final class VolumeExtentMapCache {
 
   void onOpened(ExtentMapEntry slot) {
     slots.set(slot.index(), slot);
+    closed.remove(slot.index());
+  }
+
+  /// Remembers the last write of a session. The table keeps that session's generation, which a
+  /// reverted replica has too, until it is refreshed.
+  void onClosing(ExtentMapEntry slot, long flushed) {
+    closed.put(slot.index(), new ClosedSession(slot.generation(), flushed));
+  }
+
+  /// The last write in the slot's generation, if this gateway has closed it.
+  @Nullable Long flushedIn(ExtentMapEntry slot) {
+    var session = closed.get(slot.index());
+    return session != null && session.generation() == slot.generation() ? session.flushed() : null;
   }
 
   /// Fetches the current replica locations of a slot. Ignores a reply older than that of an

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Reads a volume: each piece from one replica, after the writes that overlap it, and under the
 /// lease.
@@ -26,9 +27,14 @@ final class VolumeReader {
   /// A replica request, with the reply to use for an extent that was never written.
   private record ReplicaQuery<R extends Record>(
       ExtentRange piece,
-      BiFunction<ExtentMapEntry, Long, ClusterRequest<R>> request,
+      RequestFactory<R> request,
       Supplier<R> unwrittenReply,
       BiFunction<UnflushedWriteOverlay, R, R> withOverlay) {}
+
+  /// Creates a request with the preconditions of a [DatanodeRequest.Read].
+  private interface RequestFactory<R extends Record> {
+    ClusterRequest<R> create(ExtentMapEntry slot, long sequence, @Nullable Long flushed);
+  }
 
   private final GatewayContext context;
   private final GatewayLease lease;
@@ -53,21 +59,21 @@ final class VolumeReader {
             context.loop(), context.geometry(), context.timings().targetLatency());
   }
 
-  CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
+  CompletableFuture<ReadResult> read(long offset, int lengthBytes) {
     return read(offset, lengthBytes, context.messageBlocks(window.sizeBytes(this)));
   }
 
   /// Reads in parts of `maxBlocks`. If all replicas are damaged, retries block by block, because
   /// the damage may be in different blocks.
-  private CompletableFuture<MemorySegment> read(long offset, int lengthBytes, int maxBlocks) {
+  private CompletableFuture<ReadResult> read(long offset, int lengthBytes, int maxBlocks) {
     var pieces = ExtentRange.split(context.geometry(), offset, lengthBytes, maxBlocks);
     var parts = pieces.stream().map(this::read).toList();
-    var result = new CompletableFuture<MemorySegment>();
+    var result = new CompletableFuture<ReadResult>();
     context
         .loop()
         .onComplete(
             context.all(parts),
-            _ -> result.complete(join(pieces, parts, lengthBytes)),
+            _ -> context.forward(join(pieces, parts), result),
             failure -> {
               if (failure.code() == Code.DAMAGED && maxBlocks > 1) {
                 context.forward(read(offset, lengthBytes, 1), result);
@@ -83,8 +89,9 @@ final class VolumeReader {
     return execute(
             new ReplicaQuery<DatanodeRequest.BlockBitmap>(
                 new ExtentRange(index, 0, context.geometry().extentBytes(), 0),
-                (slot, sequence) ->
-                    new DatanodeRequest.GetAllocation(slot.pid(), slot.generation(), sequence),
+                (slot, sequence, flushed) ->
+                    new DatanodeRequest.GetAllocation(
+                        slot.pid(), slot.generation(), sequence, flushed),
                 () -> new DatanodeRequest.BlockBitmap(List.of()),
                 (overlay, mapped) -> overlay.applyTo(mapped, context.geometry().blockBytes())))
         .thenApply(DatanodeRequest.BlockBitmap::toBitSet);
@@ -123,9 +130,9 @@ final class VolumeReader {
     return execute(
         new ReplicaQuery<>(
             piece,
-            (slot, sequence) ->
+            (slot, sequence, flushed) ->
                 new DatanodeRequest.Read(
-                    slot.pid(), slot.generation(), sequence, piece.offset(), length),
+                    slot.pid(), slot.generation(), sequence, piece.offset(), length, flushed),
             () -> new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[length])),
             (overlay, data) -> overlay.applyTo(data, piece)));
   }
@@ -192,7 +199,8 @@ final class VolumeReader {
       return;
     }
     var overlay = writer == null ? UnflushedWriteOverlay.NONE : writer.overlay(query.piece());
-    var request = query.request().apply(slot, sequence);
+    var flushed = writer == null ? table.flushedIn(slot) : writer.flushedIn(slot);
+    var request = query.request().create(slot, sequence, flushed);
     long bytes = request instanceof DatanodeRequest.Read ? query.piece().lengthBytes() : 0;
     var permit = window.acquire(this, bytes);
     var replicas = context.datanodes().readOrder(lease.id().volume(), slot);
@@ -207,9 +215,11 @@ final class VolumeReader {
               latencyNanos += (now - sentNanos - latencyNanos) / 8;
               context.saturation().record(replicas.getFirst().node(), now - beganNanos);
               completeUnderLease(query.withOverlay().apply(overlay, value), result);
+              overlay.release();
               permit.release();
             },
             failure -> {
+              overlay.release();
               permit.release();
               // Damage is reported only after a retry, because the table may have been stale.
               if ((failure.code() == Code.DAMAGED && attempts > 1)
@@ -261,18 +271,16 @@ final class VolumeReader {
         RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}"));
   }
 
-  private static MemorySegment join(
-      List<ExtentRange> pieces,
-      List<CompletableFuture<DatanodeRequest.DataReply>> parts,
-      int lengthBytes) {
-    if (parts.size() == 1) {
-      return parts.getFirst().resultNow().bytes();
+  private static CompletableFuture<ReadResult> join(
+      List<ExtentRange> pieces, List<CompletableFuture<DatanodeRequest.DataReply>> parts) {
+    var data = parts.stream().map(part -> part.resultNow().bytes()).toList();
+    for (int i = 0; i < data.size(); i++) {
+      // Otherwise the caller's buffer would keep what an earlier request has left there.
+      if (data.get(i).byteSize() != pieces.get(i).lengthBytes()) {
+        return ClusterException.failure(Code.FAILED, "a datanode sent a reply of the wrong length");
+      }
     }
-    var joined = MemorySegment.ofArray(new byte[lengthBytes]);
-    for (int i = 0; i < parts.size(); i++) {
-      joined.asSlice(pieces.get(i).skippedBytes()).copyFrom(parts.get(i).resultNow().bytes());
-    }
-    return joined;
+    return CompletableFuture.completedFuture(new ReadResult(data));
   }
 
   private static BitSet union(BitSet some, BitSet others) {

@@ -2,6 +2,7 @@ package io.lumeo.cluster.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
@@ -19,7 +20,7 @@ class ExtentWriterTest {
   private final PendingWrite write =
       new PendingWrite(
           new ExtentRange(0, 0, 1, 0),
-          new PendingWrite.Bytes(MemorySegment.ofArray(new byte[1]), false),
+          new PendingWrite.Bytes(Payload.of(MemorySegment.ofArray(new byte[1])), false),
           0);
   private ExtentWriter writer;
 

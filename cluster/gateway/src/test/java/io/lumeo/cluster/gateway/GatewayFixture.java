@@ -13,6 +13,7 @@ import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /// The dependencies of a gateway on `host-a`; the test plays the master and the datanodes.
@@ -21,6 +22,10 @@ final class GatewayFixture {
       List.of(
           new ReplicaLocation("a", "a", "host-a", false),
           new ReplicaLocation("b", "b", "host-b", false));
+
+  private static final MasterRequest.VolumeAttachment GRANT =
+      new MasterRequest.VolumeAttachment(
+          new VolumeLease("v", 1), "v", 4096, false, false, 0L, null, null, List.of(), null);
 
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedEventLoop loop = new SimulatedEventLoop(clock, new Random(1));
@@ -38,22 +43,35 @@ final class GatewayFixture {
 
   /// Returns the writer of a volume with one extent, which was never written.
   ExtentWriter writer() {
-    var grant =
-        new MasterRequest.VolumeAttachment(
-            new VolumeLease("v", 1), "v", 4096, false, false, 0L, null, null, List.of(), null);
-    var lease =
-        new GatewayLease(
-            context,
-            grant,
-            _ -> {
-              throw new AssertionError("the lease does not expire");
-            });
+    var lease = lease();
+    return new ExtentWriter(context, lease, table(lease, 0), 0);
+  }
+
+  /// Returns the reader of a volume with one extent, which is closed.
+  VolumeReader reader() {
+    var lease = lease();
+    lease.onRenewed(loop.nanos(), GRANT);
+    return new VolumeReader(context, lease, table(lease, 1), Map.of());
+  }
+
+  private GatewayLease lease() {
+    return new GatewayLease(
+        context,
+        GRANT,
+        _ -> {
+          throw new AssertionError("the lease does not expire");
+        });
+  }
+
+  private VolumeExtentMapCache table(GatewayLease lease, long generation) {
     var table = new VolumeExtentMapCache(context, lease);
     var loaded = table.load(4096);
     network
         .next()
-        .answer(new MasterRequest.SlotPage(List.of(new ExtentMapEntry(0, 1, 0, false, REPLICAS))));
+        .answer(
+            new MasterRequest.SlotPage(
+                List.of(new ExtentMapEntry(0, 1, generation, false, REPLICAS))));
     assertThat(loaded).isCompleted();
-    return new ExtentWriter(context, lease, table, 0);
+    return table;
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.cluster.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -31,7 +32,7 @@ class GatewayInvariantTest {
     var write =
         new PendingWrite(
             new ExtentRange(writtenSlot, 0, 1, 0),
-            new PendingWrite.Bytes(MemorySegment.ofArray(new byte[1]), false),
+            new PendingWrite.Bytes(Payload.of(MemorySegment.ofArray(new byte[1])), false),
             0);
     gateway.writer().submit(write);
     gateway.network.next().answer(opened);

@@ -2,6 +2,7 @@ package io.lumeo.cluster.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -38,7 +39,9 @@ class WriteAdmissionControllerTest {
     for (int i = 0; i < mebibytes; i++) {
       admission.add(
           new PendingWrite(
-              new ExtentRange(0, 0, 1 << 20, 0), new PendingWrite.Bytes(mebibyte, false), 0));
+              new ExtentRange(0, 0, 1 << 20, 0),
+              new PendingWrite.Bytes(Payload.of(mebibyte), false),
+              0));
     }
     return volume.admitted();
   }

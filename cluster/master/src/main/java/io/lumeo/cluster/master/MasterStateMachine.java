@@ -119,8 +119,8 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     return new byte[Long.BYTES];
   }
 
-  public static byte[] encodeEntry(long leaderEpoch, ClusterMetadataCommand command) {
-    var bytes = ClusterMetadataCommandCodec.encode(command);
+  /// Returns the entry for a command that [ClusterMetadataCommandCodec] has encoded.
+  public static byte[] encodeEntry(long leaderEpoch, byte[] bytes) {
     return ByteBuffer.allocate(Long.BYTES + bytes.length).putLong(leaderEpoch).put(bytes).array();
   }
 }

@@ -41,7 +41,7 @@ public final class MasterFixture {
 
   private final Random random = new Random(1);
   private final SimulatedClock clock = new SimulatedClock();
-  private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, random);
+  public final SimulatedEventLoop loop = new SimulatedEventLoop(clock, random);
   public final SimulatedNetwork network = new SimulatedNetwork(clock, random);
   public final SimulatedReplicatedLog log;
   public final LeaderTermContext term;
@@ -54,6 +54,9 @@ public final class MasterFixture {
 
   /// The last session position of each datanode.
   public final Map<String, DatanodeRequest.SessionPosition> positions = new HashMap<>();
+
+  /// The last write that each datanode reports until it is resynced.
+  public final Map<String, Long> lastWrites = new HashMap<>();
 
   /// The sources of each datanode's last resync.
   public final Map<String, List<String>> syncSources = new HashMap<>();
@@ -150,9 +153,13 @@ public final class MasterFixture {
               new DatanodeRequest.PrepareReply(
                   List.of(
                       new DatanodeRequest.PrepareResult(
-                          extents.getFirst().pid(), null, positions.get(node))));
+                          extents.getFirst().pid(),
+                          null,
+                          positions.get(node),
+                          lastWrites.get(node))));
           case DatanodeRequest.Resync sync -> {
             syncSources.put(node, sync.sources());
+            lastWrites.remove(node);
             if (!sync.sources().equals(List.of(node))) {
               faultyReplicas.remove(node);
             }

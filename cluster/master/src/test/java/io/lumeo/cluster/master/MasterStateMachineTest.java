@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -17,7 +18,7 @@ class MasterStateMachineTest {
 
   @Test
   void rejectsProposalsOfEarlierLeaderEvenAfterRestart() throws IOException {
-    var command = new ClusterMetadataCommand.SetRepair(true, 0);
+    var command = ClusterMetadataCommandCodec.encode(new ClusterMetadataCommand.SetRepair(true, 0));
     long earlier = (Long) machine.apply(MasterStateMachine.emptyEntry());
     long later = (Long) machine.apply(MasterStateMachine.emptyEntry());
     var restarted = new MasterStateMachine(ExtentGeometry.STANDARD);

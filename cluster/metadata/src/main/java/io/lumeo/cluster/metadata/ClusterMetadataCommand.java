@@ -182,6 +182,7 @@ public sealed interface ClusterMetadataCommand {
   record AbortOpen(long pid, long version) implements ClusterMetadataCommand {}
 
   /// Closes the extents that are open under this lease in these generations, with none pending.
+  /// Only leaders before protocol 1.5 propose it; later ones close an extent by recovering it.
   record CloseExtents(String volume, long epoch, List<Long> pids, List<Long> generations)
       implements ClusterMetadataCommand {}
 

@@ -8,8 +8,10 @@ import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
+import java.io.ByteArrayOutputStream;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.List;
 
 /// The binary codec for commands in the log: a type code followed by the components in order. The
 /// log outlives a release, so the meaning and layout of a type code must never change. Thread-safe.
@@ -24,6 +26,20 @@ public final class ClusterMetadataCommandCodec {
     var out = new BinaryEncoder();
     write(out, command);
     return out.drain();
+  }
+
+  /// Returns what [#encode] would for a batch. The encodings of file changes are reused, because
+  /// their JSON is costly. Other commands may refer to the texts of earlier ones.
+  ///
+  /// @param encoded the result of [#encode] for each of the batch's commands
+  public static byte[] encodeBatch(ClusterMetadataCommand.Batch batch, List<byte[]> encoded) {
+    if (!batch.commands().stream().allMatch(ClusterMetadataCommand.ChangeFiles.class::isInstance)) {
+      return encode(batch);
+    }
+    var out = new ByteArrayOutputStream();
+    out.writeBytes(new BinaryEncoder().number(21).number(encoded.size()).drain());
+    encoded.forEach(out::writeBytes);
+    return out.toByteArray();
   }
 
   /// Decodes the output of [#encode].

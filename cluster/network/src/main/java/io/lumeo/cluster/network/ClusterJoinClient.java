@@ -11,11 +11,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.List;
-import javax.net.ssl.SSLSocketFactory;
 
 /// Exchanges a [JoinToken] for the credentials of a new node.
 public final class ClusterJoinClient {
@@ -39,12 +39,13 @@ public final class ClusterJoinClient {
       throws IOException {
     CertificateSubject.validate(node);
     var tls =
-        FramedTlsConnection.tls(
+        TlsEngineFactory.client(
             new ClusterTrustManager(
                 token.fingerprint(),
                 new PeerIdentity.Role[] {PeerIdentity.Role.MASTER},
                 _ -> false,
-                InstantSource.system()));
+                InstantSource.system()),
+            null);
     var retries = new RetryWindow(timeout, RETRY_DELAY);
     var keys = keys(new CredentialsDirectory(dir));
     var request = new JoinRequest.Join(token.secret(), node, PemCodec.of(keys.getPublic()));
@@ -94,13 +95,14 @@ public final class ClusterJoinClient {
   }
 
   private static NodeCredentials requestCredentials(
-      String address, SSLSocketFactory tls, JoinRequest request, PrivateKey key, Path dir)
+      String address, TlsEngineFactory tls, JoinRequest request, PrivateKey key, Path dir)
       throws IOException {
-    FramedTlsConnection connection;
+    X509Certificate caCertificate;
     RpcFrame reply;
-    try (var socket = new BufferedSocket()) {
-      connection = FramedTlsConnection.connect(socket, address, tls);
-      socket.setSoTimeout(FramedTlsConnection.HANDSHAKE_MILLIS);
+    try (var socket = NodeSocket.open();
+        var connection = FramedTlsConnection.connect(socket, address, tls)) {
+      caCertificate = connection.caCertificate();
+      socket.setReadTimeout(FramedTlsConnection.HANDSHAKE_MILLIS);
       connection.write(RpcMessageCodec.request(1, request, connection.schema()));
       connection.flush();
       reply = connection.read();
@@ -113,7 +115,7 @@ public final class ClusterJoinClient {
     }
     return NodeCredentials.store(
         dir,
-        connection.caCertificate(),
+        caCertificate,
         key,
         (JoinRequest.CertificateReply) RpcMessageCodec.reply(reply, request));
   }

@@ -1,10 +1,12 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.PeerIdentity;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.nio.channels.Channels;
 
 /// A connection to a node's port that does not speak the cluster's protocol, and is taken for HTTP.
 ///
@@ -21,12 +23,15 @@ public record NodeHttpConnection(
   }
 
   /// Wraps a socket without TLS.
-  ///
-  /// @throws IOException if the socket is closed
-  public static NodeHttpConnection plain(Socket socket) throws IOException {
-    var anonymous =
-        new PeerIdentity(PeerIdentity.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
+  static NodeHttpConnection plain(NodeSocket socket) {
     return new NodeHttpConnection(
-        anonymous, socket, socket.getInputStream(), socket.getOutputStream());
+        anonymousPeer(socket.socket()),
+        socket.socket(),
+        Channels.newInputStream(socket),
+        new BufferedOutputStream(Channels.newOutputStream(socket)));
+  }
+
+  static PeerIdentity anonymousPeer(Socket socket) {
+    return new PeerIdentity(PeerIdentity.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
   }
 }

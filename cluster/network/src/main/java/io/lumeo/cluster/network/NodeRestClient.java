@@ -9,12 +9,16 @@ import io.lumeo.http.HttpClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /// A client for a node's REST API, for operations that the cluster protocol lacks.
@@ -76,7 +80,7 @@ public record NodeRestClient(
 
   /// Every node's certificate is for the name `lumeo`.
   private HttpClient.Response exchange(String method, String path) throws ClusterException {
-    var tls = FramedTlsConnection.context(credentials.trustManager(role), credentials.keyManager());
+    var tls = tlsContext(credentials.trustManager(role), credentials.keyManager());
     try {
       var node = NodeAddressResolver.resolve(address);
       return new HttpClient(
@@ -86,6 +90,16 @@ public record NodeRestClient(
     } catch (IOException e) {
       throw new ClusterException(
           Code.UNREACHABLE, "%s does not respond (%s)".formatted(address, e.getMessage()));
+    }
+  }
+
+  static SSLContext tlsContext(TrustManager trust, KeyManager keys) {
+    try {
+      var context = SSLContext.getInstance("TLSv1.3");
+      context.init(new KeyManager[] {keys}, new TrustManager[] {trust}, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK has no TLS 1.3", e);
     }
   }
 }

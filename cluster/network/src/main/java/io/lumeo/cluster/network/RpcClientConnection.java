@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.common.json.JsonRecordMapper;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
@@ -21,7 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /// The client side of an RPC connection. One thread connects and writes, and another reads, so
@@ -58,7 +58,6 @@ final class RpcClientConnection {
   private final EventLoop loop;
   private final String address;
   private final RevocationList revoked;
-  private final BufferedSocket socket = new BufferedSocket();
   private final AtomicLong ids = new AtomicLong();
   private final Map<Long, PendingCall> waiting = new ConcurrentHashMap<>();
 
@@ -69,6 +68,7 @@ final class RpcClientConnection {
   private final AtomicInteger unanswered = new AtomicInteger();
 
   private final ReentrantLock writing = new ReentrantLock();
+  private volatile @Nullable NodeSocket socket;
   private volatile @Nullable FramedTlsConnection established;
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
 
@@ -84,7 +84,7 @@ final class RpcClientConnection {
     this.usedNanos = loop.nanos();
   }
 
-  void start(SSLSocketFactory tls) {
+  void start(TlsEngineFactory tls) {
     Thread.ofPlatform().daemon().name("to-" + address).start(() -> connectAndWrite(tls));
   }
 
@@ -124,37 +124,36 @@ final class RpcClientConnection {
     return hasFailed();
   }
 
+  /// Closes the connection if it needs a new key, and returns whether it is closed. One that is
+  /// never idle gets twice as long; its pending calls then fail.
+  boolean closeIfKeyIsExhausted(long bytesPerKey) {
+    var connection = established;
+    long limitBytes = (waiting.isEmpty() ? 1 : 2) * bytesPerKey;
+    if (connection != null && connection.transferredBytes() > limitBytes) {
+      fail("the connection needed a new key");
+    }
+    return hasFailed();
+  }
+
   void fail(String cause) {
     if (failure.compareAndSet(null, cause)) {
-      socket.abort();
+      Optional.ofNullable(socket).ifPresent(NodeSocket::close);
       unsent.add(0L); // wakes the writer
       failWaiting(cause);
     }
   }
 
-  private void connectAndWrite(SSLSocketFactory tls) {
-    try {
-      var connection = FramedTlsConnection.connect(socket, address, tls);
-      Thread.ofPlatform().daemon().name("from-" + address).start(() -> read(connection));
-      established = connection;
-      while (!hasFailed()) {
-        var call = waiting.get(unsent.take());
-        var frame = call == null ? null : encodeOrFail(connection, call);
-        writing.lock();
-        try {
-          if (frame == null) {
-            unanswered.decrementAndGet();
-          } else {
-            write(connection, frame);
-          }
-          if (unsent.isEmpty()) {
-            connection.flush();
-          }
-        } finally {
-          writing.unlock();
-        }
+  private void connectAndWrite(TlsEngineFactory tls) {
+    try (var opened = NodeSocket.open()) {
+      socket = opened;
+      if (hasFailed()) {
+        return;
       }
-
+      try (var connection = FramedTlsConnection.connect(opened, address, tls)) {
+        Thread.ofPlatform().daemon().name("from-" + address).start(() -> read(connection));
+        established = connection;
+        writeQueuedRequests(connection);
+      }
     } catch (IOException | InterruptedException e) {
       fail(describe(e));
     } catch (RuntimeException | Error bug) {
@@ -162,10 +161,37 @@ final class RpcClientConnection {
     }
   }
 
-  /// Returns false if the request must be left to the writer thread.
+  private void writeQueuedRequests(FramedTlsConnection connection) throws InterruptedException {
+    while (!hasFailed()) {
+      var call = waiting.get(unsent.take());
+      var frame = call == null ? null : encodeOrFail(connection, call);
+      writing.lock();
+      try {
+        // A caller may release the data of a request that has timed out.
+        if (frame != null && frame.data().tryRetain()) {
+          write(connection, frame);
+          frame.data().release();
+        } else {
+          unanswered.decrementAndGet();
+        }
+        if (unsent.isEmpty()) {
+          connection.flush();
+        }
+      } catch (IOException e) {
+        fail(describe(e));
+      } finally {
+        writing.unlock();
+      }
+    }
+  }
+
+  /// Returns false if the request must be left to the writer thread. An interrupted thread would
+  /// close the socket.
   private boolean tryWriteDirectly(PendingCall call) {
     var connection = established;
-    if (connection == null || refusal(connection, call).isPresent()) {
+    if (connection == null
+        || refusal(connection, call).isPresent()
+        || Thread.currentThread().isInterrupted()) {
       return false;
     }
     var frame = encode(connection, call);
@@ -232,6 +258,7 @@ final class RpcClientConnection {
         if (call != null) {
           onReply(connection, call, frame);
         }
+        frame.data().release();
       }
     } catch (IOException e) {
       fail(describe(e));
@@ -283,14 +310,17 @@ final class RpcClientConnection {
   }
 
   private String describe(Exception e) {
-    return ConnectFailureCause.of(e, socket.isConnected())
+    var used = socket;
+    return ConnectFailureCause.of(e, used != null && used.hasConnected())
         .map(likelyCause -> likelyCause.appendHint(reason(e)))
         .orElse(reason(e));
   }
 
   static String reason(Exception e) {
-    return e instanceof EOFException
-        ? "it closed the connection"
-        : Objects.requireNonNullElse(e.getMessage(), e.toString());
+    return switch (e) {
+      case EOFException _ -> "it closed the connection";
+      case ClosedChannelException _ -> "the connection was closed";
+      default -> Objects.requireNonNullElse(e.getMessage(), e.toString());
+    };
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.cluster.network;
 
-import java.io.DataInputStream;
+import io.lumeo.block.aio.Payload;
+import java.io.EOFException;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.WritableByteChannel;
 import java.util.List;
 
 /// One message on a connection. Numbers are big-endian:
@@ -16,11 +16,13 @@ import java.util.List;
 /// ```
 ///
 /// @param id chosen by the sender of a request, and repeated in its reply
-/// @param data bulk bytes on the heap, which are not encoded
+/// @param data bulk bytes, which are not encoded; whoever has read the frame owns them
 @SuppressWarnings("ArrayRecordComponent") // frames are never compared
-record RpcFrame(Kind kind, long id, byte[] body, MemorySegment data) {
+record RpcFrame(Kind kind, long id, byte[] body, Payload data) {
   static final int HEADER_BYTES = 17;
-  static final MemorySegment NO_DATA = MemorySegment.ofArray(new byte[0]);
+
+  /// The position of the extent offset in the body of a `WRITE`.
+  private static final int WRITE_OFFSET_POSITION = 3 * Long.BYTES;
 
   /// How the body is encoded. The order is part of the protocol.
   enum Kind {
@@ -41,8 +43,8 @@ record RpcFrame(Kind kind, long id, byte[] body, MemorySegment data) {
   /// Reads the next frame.
   ///
   /// @throws ProtocolException if it is none, or larger than `maxBytes`
-  static RpcFrame read(DataInputStream input, int maxBytes) throws IOException {
-    var header = ByteBuffer.wrap(readFully(input, HEADER_BYTES));
+  static RpcFrame read(ReadableByteChannel input, int maxBytes) throws IOException {
+    var header = readFully(input, ByteBuffer.allocate(HEADER_BYTES));
     int kind = Byte.toUnsignedInt(header.get());
     long id = header.getLong();
     int bodyBytes = header.getInt();
@@ -54,37 +56,41 @@ record RpcFrame(Kind kind, long id, byte[] body, MemorySegment data) {
       throw new ProtocolException(
           "the peer sent a malformed message, or one larger than %d bytes".formatted(maxBytes));
     }
-    var body = readFully(input, bodyBytes);
-    return new RpcFrame(
-        KINDS.get(kind),
-        id,
-        body,
-        dataBytes == 0 ? NO_DATA : MemorySegment.ofArray(readFully(input, dataBytes)));
+    var body = readFully(input, ByteBuffer.allocate(bodyBytes));
+    var data = Payload.EMPTY;
+    if (dataBytes > 0) {
+      boolean hasOffset =
+          KINDS.get(kind) == Kind.WRITE && bodyBytes >= WRITE_OFFSET_POSITION + Long.BYTES;
+      data = Payload.allocate(dataBytes, hasOffset ? body.getLong(WRITE_OFFSET_POSITION) : 0);
+      readFully(input, data.segment().asByteBuffer());
+    }
+    return new RpcFrame(KINDS.get(kind), id, body.array(), data);
   }
 
   long size() {
     return body.length + data.byteSize();
   }
 
-  void write(OutputStream output) throws IOException {
+  /// @param output must take all bytes of each write
+  void write(WritableByteChannel output) throws IOException {
     var header = ByteBuffer.allocate(HEADER_BYTES);
     header
         .put((byte) KINDS.indexOf(kind))
         .putLong(id)
         .putInt(body.length)
         .putInt((int) data.byteSize());
-    output.write(header.array());
-    output.write(body);
-    if (data.heapBase().orElse(null) instanceof byte[] array) {
-      output.write(array, (int) data.address(), (int) data.byteSize());
-    } else {
-      output.write(data.toArray(ValueLayout.JAVA_BYTE));
-    }
+    output.write(header.flip());
+    output.write(ByteBuffer.wrap(body));
+    output.write(data.segment().asByteBuffer());
   }
 
-  private static byte[] readFully(DataInputStream input, int length) throws IOException {
-    var bytes = new byte[length];
-    input.readFully(bytes);
-    return bytes;
+  private static ByteBuffer readFully(ReadableByteChannel input, ByteBuffer target)
+      throws IOException {
+    while (target.hasRemaining()) {
+      if (input.read(target) < 0) {
+        throw new EOFException();
+      }
+    }
+    return target.flip();
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.cluster.network;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import java.net.ProtocolException;
@@ -38,6 +39,6 @@ public record RpcHandshake(SoftwareVersion software, long incarnation) {
 
   RpcFrame frame() {
     var line = software.protocol() + " " + software.release() + " " + incarnation;
-    return new RpcFrame(RpcFrame.Kind.DATA, 0, line.getBytes(US_ASCII), RpcFrame.NO_DATA);
+    return new RpcFrame(RpcFrame.Kind.DATA, 0, line.getBytes(US_ASCII), Payload.EMPTY);
   }
 }

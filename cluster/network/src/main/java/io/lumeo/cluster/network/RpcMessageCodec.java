@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -59,19 +60,23 @@ final class RpcMessageCodec {
           RpcFrame.Kind.FLUSH,
           id,
           pack(flush.pid(), flush.generation(), flush.sequence()),
-          RpcFrame.NO_DATA);
+          Payload.EMPTY);
     }
     if (request instanceof DatanodeRequest.Read read) {
       var body =
           pack(read.pid(), read.generation(), read.sequence(), read.offset(), read.lengthBytes());
-      return new RpcFrame(RpcFrame.Kind.READ, id, body, RpcFrame.NO_DATA);
+      if (read.flushed() != null) { // protocol 1.4 ignores the extra bytes
+        body =
+            ByteBuffer.allocate(body.length + Long.BYTES).put(body).putLong(read.flushed()).array();
+      }
+      return new RpcFrame(RpcFrame.Kind.READ, id, body, Payload.EMPTY);
     }
     var fields = schema.fields((Record) request);
     fields.put(REQUEST, name(request.getClass()));
     return json(id, request.getClass(), fields);
   }
 
-  /// Decodes a request.
+  /// Decodes a request. Only a write keeps the frame's data.
   ///
   /// @throws ClusterException `INVALID`
   static ClusterRequest<?> request(RpcFrame frame) throws ClusterException {
@@ -93,7 +98,8 @@ final class RpcMessageCodec {
                 body.getLong(),
                 body.getLong(),
                 body.getLong(),
-                (int) body.getLong());
+                (int) body.getLong(),
+                body.hasRemaining() ? body.getLong() : null);
         case JSON -> {
           var fields = fields(frame);
           var type = REQUESTS.get(String.valueOf(fields.remove(REQUEST)));
@@ -117,19 +123,18 @@ final class RpcMessageCodec {
 
   static RpcFrame reply(long id, Record reply, WireSchema schema) {
     if (reply instanceof Ack) {
-      return new RpcFrame(RpcFrame.Kind.DONE, id, EMPTY, RpcFrame.NO_DATA);
+      return new RpcFrame(RpcFrame.Kind.DONE, id, EMPTY, Payload.EMPTY);
     }
     if (reply instanceof DatanodeRequest.DataReply data) {
       return new RpcFrame(RpcFrame.Kind.DATA, id, EMPTY, data.bytes());
     }
     if (reply instanceof FileListingPage page) {
-      return new RpcFrame(
-          RpcFrame.Kind.LISTING, id, FileListingCodec.encode(page), RpcFrame.NO_DATA);
+      return new RpcFrame(RpcFrame.Kind.LISTING, id, FileListingCodec.encode(page), Payload.EMPTY);
     }
     return json(id, reply.getClass(), schema.fields(reply));
   }
 
-  /// Decodes the reply to `request`.
+  /// Decodes the reply to `request`. A data reply becomes an owner of the frame's data.
   ///
   /// @throws ClusterException what the receiver failed with, or `INVALID`
   static Record reply(RpcFrame frame, ClusterRequest<?> request) throws ClusterException {
@@ -137,7 +142,7 @@ final class RpcMessageCodec {
     Object reply =
         switch (frame.kind()) {
           case DONE -> Ack.OK;
-          case DATA -> new DatanodeRequest.DataReply(frame.data());
+          case DATA -> new DatanodeRequest.DataReply(frame.data().retain());
           case LISTING -> listing(frame);
           case JSON -> bind(fields(frame), frame, type);
           case FAILURE -> {
@@ -160,7 +165,7 @@ final class RpcMessageCodec {
             failure.problem().detail(),
             failure.leader(),
             failure.problem().remedies());
-    return new RpcFrame(RpcFrame.Kind.FAILURE, id, Json.write(body), RpcFrame.NO_DATA);
+    return new RpcFrame(RpcFrame.Kind.FAILURE, id, Json.write(body), Payload.EMPTY);
   }
 
   /// The `R` of a `Request<R>`.
@@ -202,7 +207,8 @@ final class RpcMessageCodec {
     var data =
         dataComponent(type)
             .map(name -> (MemorySegment) fields.remove(name))
-            .orElse(RpcFrame.NO_DATA);
+            .map(Payload::of)
+            .orElse(Payload.EMPTY);
     return new RpcFrame(RpcFrame.Kind.JSON, id, Json.write(fields), data);
   }
 
@@ -219,7 +225,7 @@ final class RpcMessageCodec {
 
   private static Object bind(Map<Object, @Nullable Object> fields, RpcFrame frame, Class<?> type)
       throws ClusterException {
-    dataComponent(type).ifPresent(name -> fields.put(name, frame.data()));
+    dataComponent(type).ifPresent(name -> fields.put(name, frame.data().retain().moveToHeap()));
     try {
       return JsonRecordMapper.fromTree(fields, type);
     } catch (InvalidJsonException e) {

@@ -37,7 +37,7 @@ final class RpcServerConnection {
 
   private final EventLoop loop;
   private final RpcHandler service;
-  private final BufferedSocket socket;
+  private final NodeSocket socket;
   private final FramedTlsConnection connection;
   private final RevocationList revoked;
   private final Semaphore window = new Semaphore(WINDOW_BYTES);
@@ -52,7 +52,7 @@ final class RpcServerConnection {
   RpcServerConnection(
       EventLoop loop,
       RpcHandler service,
-      BufferedSocket socket,
+      NodeSocket socket,
       FramedTlsConnection connection,
       RevocationList revoked) {
     this.loop = loop;
@@ -67,7 +67,7 @@ final class RpcServerConnection {
     var writer =
         Thread.ofPlatform()
             .daemon()
-            .name("to-" + socket.getRemoteSocketAddress())
+            .name("to-" + socket.socket().getRemoteSocketAddress())
             .start(this::writeQueuedReplies);
     try {
       while (true) {
@@ -77,7 +77,7 @@ final class RpcServerConnection {
         }
       }
     } finally {
-      socket.abort();
+      socket.close();
       writer.interrupt();
     }
   }
@@ -89,6 +89,7 @@ final class RpcServerConnection {
       requireNoConflict();
       request = authorize(RpcMessageCodec.request(frame));
     } catch (ClusterException refusal) {
+      frame.data().release();
       send(() -> RpcMessageCodec.failure(id, refusal), admit(0));
       return;
     }
@@ -97,8 +98,14 @@ final class RpcServerConnection {
     loop.execute(() ->
         loop.onComplete(
             service.handle(connection.peer(), request),
-            reply -> send(() -> RpcMessageCodec.reply(id, reply, connection.schema()), weight),
-            failure -> send(() -> RpcMessageCodec.failure(id, failure), weight)));
+            reply -> {
+              frame.data().release();
+              send(() -> RpcMessageCodec.reply(id, reply, connection.schema()), weight);
+            },
+            failure -> {
+              frame.data().release();
+              send(() -> RpcMessageCodec.failure(id, failure), weight);
+            }));
   }
 
   private void send(Supplier<RpcFrame> frame, int weight) {
@@ -158,7 +165,7 @@ final class RpcServerConnection {
       writeImmediateReplies(); // they hold capacity
     }
     while (!window.tryAcquire(weight, 1, TimeUnit.SECONDS)) {
-      if (socket.isClosed()) {
+      if (!socket.isOpen()) {
         throw new SocketException("the connection was closed");
       }
     }
@@ -194,7 +201,7 @@ final class RpcServerConnection {
 
     } catch (IOException | InterruptedException _) {
       // The reader then fails too, and reports it.
-      socket.abort();
+      socket.close();
     } catch (RuntimeException | Error bug) {
       loop.fatal(bug);
     }
@@ -208,7 +215,9 @@ final class RpcServerConnection {
   }
 
   private void write(Reply reply) throws IOException {
-    connection.write(reply.frame().get());
+    var frame = reply.frame().get();
+    connection.write(frame);
+    frame.data().release();
     window.release(reply.weight());
   }
 }

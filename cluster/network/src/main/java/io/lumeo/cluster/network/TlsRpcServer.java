@@ -9,6 +9,7 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -20,7 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLHandshakeException;
-import javax.net.ssl.SSLSocketFactory;
 
 /// The server of the cluster protocol. It authenticates peers by certificate and passes authorized
 /// requests to a [RpcHandler].
@@ -42,24 +42,29 @@ public final class TlsRpcServer implements AutoCloseable {
   private static final List<InetAddress> LOCALHOST =
       List.of(InetAddress.ofLiteral("127.0.0.1"), InetAddress.ofLiteral("::1"));
 
-  /// The only way to detect a vanished peer. A live peer reconnects.
-  private static final int IDLE_MILLIS = 10 * 60_000;
+  /// After this long without a packet, TCP probes whether the peer has vanished.
+  private static final Duration KEEPALIVE_TIME = Duration.ofMinutes(5);
 
   private static final Duration ACCEPT_RETRY_DELAY = Duration.ofMillis(100);
+  private static final Duration REFUSAL_LOG_INTERVAL = Duration.ofMinutes(1);
 
-  private final BufferedSocket.Acceptor listener;
+  private final ServerSocketChannel listener;
   private final EventLoop loop;
-  private final SSLSocketFactory tls;
+  private final TlsEngineFactory tls;
   private final RevocationList revoked;
   private final RpcHandshake handshake;
   private final RpcHandler service;
   private final NodeHttpConnection.Server http;
-  private final Set<BufferedSocket> sockets = ConcurrentHashMap.newKeySet();
-  private final Deque<BufferedSocket> unauthenticated = new ConcurrentLinkedDeque<>();
-  private final Map<BufferedSocket.Acceptor, Thread> acceptors = new ConcurrentHashMap<>();
+  private final Set<NodeSocket> sockets = ConcurrentHashMap.newKeySet();
+  private final Deque<NodeSocket> unauthenticated = new ConcurrentLinkedDeque<>();
+  private final Map<ServerSocketChannel, Thread> acceptors = new ConcurrentHashMap<>();
+
+  // Guarded by this.
+  private String lastRefusal = "";
+  private long lastRefusalNanos;
 
   private TlsRpcServer(
-      BufferedSocket.Acceptor listener,
+      ServerSocketChannel listener,
       EventLoop loop,
       NodeCredentials credentials,
       RpcHandler service,
@@ -68,7 +73,7 @@ public final class TlsRpcServer implements AutoCloseable {
     this.handshake = RpcHandshake.ofNewIncarnation(software);
     this.listener = listener;
     this.loop = loop;
-    this.tls = FramedTlsConnection.tls(credentials.issuedTrustManager(), credentials.keyManager());
+    this.tls = TlsEngineFactory.server(credentials.issuedTrustManager(), credentials.keyManager());
     this.revoked = credentials.revoked();
     this.service = service;
     this.http = http;
@@ -109,11 +114,11 @@ public final class TlsRpcServer implements AutoCloseable {
   ///
   /// @throws BindException if another program has one of them; the server keeps running
   public void serveHttpOnLocalhost() throws IOException {
-    var own = listener.getInetAddress();
+    var own = listener.socket().getInetAddress();
     if (own.isAnyLocalAddress()) {
       return;
     }
-    var bound = new ArrayList<BufferedSocket.Acceptor>();
+    var bound = new ArrayList<ServerSocketChannel>();
     try {
       for (var address : LOCALHOST) {
         if (!address.equals(own) && NetworkInterface.getByInetAddress(address) != null) {
@@ -131,7 +136,7 @@ public final class TlsRpcServer implements AutoCloseable {
 
   /// The port that it listens on.
   public int port() {
-    return listener.getLocalPort();
+    return listener.socket().getLocalPort();
   }
 
   /// Stops listening and ends all connections. Afterwards the port is free.
@@ -147,14 +152,14 @@ public final class TlsRpcServer implements AutoCloseable {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
-    sockets.forEach(BufferedSocket::abort);
+    sockets.forEach(NodeSocket::close);
   }
 
-  private static BufferedSocket.Acceptor bind(InetSocketAddress address) throws IOException {
-    var acceptor = new BufferedSocket.Acceptor();
+  private static ServerSocketChannel bind(InetSocketAddress address) throws IOException {
+    var acceptor = ServerSocketChannel.open();
     try {
-      acceptor.setReuseAddress(true);
-      acceptor.bind(address, BACKLOG);
+      acceptor.socket().setReuseAddress(true);
+      acceptor.socket().bind(address, BACKLOG);
       return acceptor;
     } catch (IOException e) {
       acceptor.close();
@@ -165,28 +170,28 @@ public final class TlsRpcServer implements AutoCloseable {
     }
   }
 
-  private void startAccepting(BufferedSocket.Acceptor acceptor) {
+  private void startAccepting(ServerSocketChannel acceptor) {
     acceptors.put(
         acceptor,
         Thread.ofPlatform().daemon().name("accept-" + port()).start(() -> accept(acceptor)));
   }
 
-  private void accept(BufferedSocket.Acceptor acceptor) {
+  private void accept(ServerSocketChannel acceptor) {
     boolean httpOnly = !acceptor.equals(listener);
-    while (!acceptor.isClosed()) {
+    while (acceptor.isOpen()) {
       try {
-        var socket = acceptor.accept();
+        var socket = new NodeSocket(acceptor.accept());
         sockets.add(socket);
         unauthenticated.add(socket);
         if (unauthenticated.size() > MAX_UNAUTHENTICATED) {
-          Optional.ofNullable(unauthenticated.poll()).ifPresent(BufferedSocket::abort);
+          Optional.ofNullable(unauthenticated.poll()).ifPresent(NodeSocket::close);
         }
         Thread.ofPlatform()
             .daemon()
-            .name("from-" + socket.getRemoteSocketAddress())
+            .name("from-" + socket.socket().getRemoteSocketAddress())
             .start(() -> serve(socket, httpOnly));
       } catch (IOException e) {
-        if (!acceptor.isClosed()) {
+        if (acceptor.isOpen()) {
           LOG.log(System.Logger.Level.WARNING, "cannot accept a connection: " + e.getMessage());
           LockSupport.parkNanos(ACCEPT_RETRY_DELAY.toNanos());
         }
@@ -194,43 +199,53 @@ public final class TlsRpcServer implements AutoCloseable {
     }
   }
 
-  private void serve(BufferedSocket socket, boolean httpOnly) {
+  private void serve(NodeSocket socket, boolean httpOnly) {
     try {
-      socket.setSoTimeout(FramedTlsConnection.HANDSHAKE_MILLIS);
-      int first = socket.peek();
-      if (first == HANDSHAKE) {
+      socket.setReadTimeout(FramedTlsConnection.HANDSHAKE_MILLIS);
+      if (socket.peek() == HANDSHAKE) {
         serveTls(socket, httpOnly);
-      } else if (first >= 0) {
+      } else {
         http.serve(NodeHttpConnection.plain(socket));
       }
     } catch (SSLHandshakeException e) {
-      LOG.log(
-          System.Logger.Level.INFO,
-          "TLS handshake with %s failed: %s"
-              .formatted(socket.getRemoteSocketAddress(), e.getMessage()));
+      logRefusal(socket, e);
     } catch (IOException | InterruptedException e) {
       // The normal end of a connection. The peer's pending calls report the cause.
       LOG.log(System.Logger.Level.DEBUG, "a connection has ended", e);
     } finally {
-      socket.abort();
+      socket.close();
       sockets.remove(socket);
       unauthenticated.remove(socket);
     }
   }
 
-  private void serveTls(BufferedSocket socket, boolean httpOnly)
-      throws IOException, InterruptedException {
-    var connection = FramedTlsConnection.accept(socket, tls, handshake);
-    if (connection.peer().role() != PeerIdentity.Role.ANONYMOUS
-        && !revoked.isRevoked(connection.subject())) {
-      unauthenticated.remove(socket);
-      socket.setSoTimeout(IDLE_MILLIS);
+  /// A client retries many times a second, so the same failure is logged once a minute.
+  private synchronized void logRefusal(NodeSocket socket, SSLHandshakeException failure) {
+    var message =
+        "TLS handshake with %s failed: %s"
+            .formatted(socket.socket().getInetAddress().getHostAddress(), failure.getMessage());
+    if (!message.equals(lastRefusal)
+        || loop.nanos() - lastRefusalNanos > REFUSAL_LOG_INTERVAL.toNanos()) {
+      lastRefusal = message;
+      lastRefusalNanos = loop.nanos();
+      LOG.log(System.Logger.Level.INFO, message);
     }
-    var asHttp = connection.asHttp(revoked);
-    if (asHttp.isPresent()) {
-      http.serve(asHttp.get());
-    } else if (!httpOnly) {
-      new RpcServerConnection(loop, service, socket, connection, revoked).run();
+  }
+
+  private void serveTls(NodeSocket socket, boolean httpOnly)
+      throws IOException, InterruptedException {
+    try (var connection = FramedTlsConnection.establish(socket, tls, handshake)) {
+      if (connection.peer().role() != PeerIdentity.Role.ANONYMOUS
+          && !revoked.isRevoked(connection.subject())) {
+        unauthenticated.remove(socket);
+        socket.waitWhileAlive(KEEPALIVE_TIME);
+      }
+      var asHttp = connection.asHttp(revoked);
+      if (asHttp.isPresent()) {
+        http.serve(asHttp.get());
+      } else if (!httpOnly) {
+        new RpcServerConnection(loop, service, socket, connection, revoked).run();
+      }
     }
   }
 }

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLSocketFactory;
 
 /// The real [RpcTransport]: one TLS connection to each address and another for [#bulk] requests,
 /// each made at the first call and again after it breaks. Requests are pipelined, and replies come
@@ -21,25 +20,38 @@ public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
   /// A leader probes every node in turn, and must not keep a second connection to each.
   private static final Duration BULK_IDLE_TIME = Duration.ofMinutes(1);
 
+  /// BoringSSL never changes the key of a connection, and RFC 8446, section 5.5, advises a new one
+  /// before about 360 GiB.
+  private static final long BYTES_PER_KEY = 128L << 30;
+
   private final EventLoop loop;
-  private final SSLSocketFactory tls;
+  private final TlsEngineFactory tls;
   private final RevocationList revoked;
+  private final long bytesPerKey;
   private final Map<String, RpcClientConnection> clients = new HashMap<>();
   private final Map<String, RpcClientConnection> bulkClients = new HashMap<>();
   private final RpcTransport bulk = new BulkTransport();
   private boolean closed;
 
   public TlsRpcTransport(EventLoop loop, NodeCredentials credentials) {
+    this(loop, credentials, BYTES_PER_KEY);
+  }
+
+  /// @param bytesPerKey the traffic after which a connection is replaced
+  TlsRpcTransport(EventLoop loop, NodeCredentials credentials, long bytesPerKey) {
     this(
         loop,
         credentials,
-        FramedTlsConnection.tls(credentials.trustManager(), credentials.keyManager()));
+        TlsEngineFactory.client(credentials.trustManager(), credentials.keyManager()),
+        bytesPerKey);
   }
 
-  private TlsRpcTransport(EventLoop loop, NodeCredentials credentials, SSLSocketFactory tls) {
+  private TlsRpcTransport(
+      EventLoop loop, NodeCredentials credentials, TlsEngineFactory tls, long bytesPerKey) {
     this.loop = loop;
     this.revoked = credentials.revoked();
     this.tls = tls;
+    this.bytesPerKey = bytesPerKey;
   }
 
   /// Creates a transport that authenticates the masters, but presents no certificate.
@@ -47,7 +59,8 @@ public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
     return new TlsRpcTransport(
         loop,
         credentials,
-        FramedTlsConnection.tls(credentials.trustManager(PeerIdentity.Role.MASTER)));
+        TlsEngineFactory.client(credentials.trustManager(PeerIdentity.Role.MASTER), null),
+        BYTES_PER_KEY);
   }
 
   @Override
@@ -81,7 +94,7 @@ public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
   private synchronized RpcClientConnection client(
       Map<String, RpcClientConnection> pool, String address) {
     var client = pool.get(address);
-    if (client == null || client.hasFailed()) {
+    if (client == null || client.closeIfKeyIsExhausted(bytesPerKey)) {
       bulkClients.values().removeIf(other -> other.closeIfIdle(BULK_IDLE_TIME));
       client = new RpcClientConnection(loop, address, revoked);
       pool.put(address, client);

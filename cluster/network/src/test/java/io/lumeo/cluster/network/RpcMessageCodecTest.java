@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -15,11 +16,11 @@ import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.SeededTest;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -50,12 +51,24 @@ class RpcMessageCodecTest {
   void theNumbersOfTheDataPathKeepTheirPlaces() throws IOException {
     for (ClusterRequest<?> request :
         List.<ClusterRequest<?>>of(
-            new DatanodeRequest.Write(1, 2, 3, 4, MemorySegment.ofArray(new int[] {5}), true),
+            new DatanodeRequest.Write(1, 2, 3, 4, MemorySegment.ofArray(new byte[] {5}), true),
             new DatanodeRequest.Flush(1, 2, 3),
+            new DatanodeRequest.Read(1, 2, DatanodeRequest.CLOSED, 4, 5, 6L),
             new DatanodeRequest.Read(1, 2, DatanodeRequest.CLOSED, 4, 5))) {
       assertSame(
           RpcMessageCodec.request(overTheWire(RpcMessageCodec.request(1, request))), request);
     }
+  }
+
+  @Test
+  void aLargeWriteArrivesAlignedForDirectIo() throws IOException {
+    var data = MemorySegment.ofArray(new byte[300_000]);
+    var write = new DatanodeRequest.Write(1, 2, 3, 5 * 4096 + 77, data, false);
+
+    var received = overTheWire(RpcMessageCodec.request(1, write)).data().segment();
+
+    assertThat(received.isNative()).isTrue();
+    assertThat(received.address() % 4096).isEqualTo(77);
   }
 
   @Test
@@ -73,7 +86,7 @@ class RpcMessageCodecTest {
     var body = FileListingCodec.encode(WireFormat.LISTING);
     for (int length = 0; length < body.length; length++) {
       var frame =
-          new RpcFrame(RpcFrame.Kind.LISTING, 1, Arrays.copyOf(body, length), RpcFrame.NO_DATA);
+          new RpcFrame(RpcFrame.Kind.LISTING, 1, Arrays.copyOf(body, length), Payload.EMPTY);
       assertThatThrownBy(() -> RpcMessageCodec.reply(frame, request))
           .isInstanceOf(ClusterException.class)
           .hasMessageContaining("cannot decode");
@@ -120,6 +133,19 @@ class RpcMessageCodecTest {
   }
 
   private static Map<String, Object> comparable(Object message) {
+    if (message instanceof DatanodeRequest.Write write) {
+      var numbers = List.of(write.pid(), write.generation(), write.sequence(), write.offset());
+      return Map.of(
+          "numbers",
+          numbers,
+          "flush",
+          write.flush(),
+          "data",
+          write.data().segment().asByteBuffer());
+    }
+    if (message instanceof DatanodeRequest.DataReply(var bytes)) {
+      return Map.of("bytes", bytes.segment().asByteBuffer());
+    }
     var fields = JsonRecordMapper.fields((Record) message);
     fields.replaceAll((_, value) ->
         value instanceof MemorySegment data
@@ -134,11 +160,11 @@ class RpcMessageCodecTest {
 
   private static byte[] bytes(RpcFrame frame) throws IOException {
     var bytes = new ByteArrayOutputStream();
-    frame.write(bytes);
+    frame.write(Channels.newChannel(bytes));
     return bytes.toByteArray();
   }
 
   private static RpcFrame frame(byte[] bytes) throws IOException {
-    return RpcFrame.read(new DataInputStream(new ByteArrayInputStream(bytes)), 1 << 20);
+    return RpcFrame.read(Channels.newChannel(new ByteArrayInputStream(bytes)), 1 << 20);
   }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -23,6 +24,8 @@ import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.testing.RecordSamples;
+import io.lumeo.testing.SeededTest;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.BindException;
@@ -66,7 +69,7 @@ class TlsRpcTransportTest {
 
   @Test
   void requestsArriveInOrderWithTheirBytesAndTheirSender() throws IOException {
-    var written = new CopyOnWriteArrayList<DatanodeRequest.Write>();
+    var written = new CopyOnWriteArrayList<Payload>();
     var senders = ConcurrentHashMap.<PeerIdentity>newKeySet();
     var address =
         nodes.serve(
@@ -74,7 +77,7 @@ class TlsRpcTransportTest {
             "d1",
             (from, request) -> {
               senders.add(from);
-              written.add((DatanodeRequest.Write) request);
+              written.add(((DatanodeRequest.Write) request).data().retain());
               return completedFuture(Ack.OK);
             });
     var bytes = new byte[300_000];
@@ -92,7 +95,7 @@ class TlsRpcTransportTest {
 
     assertThat(senders).containsExactly(new PeerIdentity(Role.GATEWAY, "g1"));
     for (int n = 0; n < 30; n++) {
-      assertThat(written.get(n).data().mismatch(data.asSlice(n * 10_000L))).isEqualTo(-1);
+      assertThat(written.get(n).segment().mismatch(data.asSlice(n * 10_000L))).isEqualTo(-1);
     }
   }
 
@@ -258,12 +261,12 @@ class TlsRpcTransportTest {
       // One that trusts us, and shows a certificate of its own making.
       var own = nodes.enroll(Role.DATANODE, "d1");
       var tls =
-          FramedTlsConnection.tls(
+          TlsEngineFactory.client(
               own.trustManager(), others.enroll(Role.MASTER, "m1").keyManager());
       var address = TlsNodeFixture.address(nodes.listen(own, 0, AGREES));
       assertThatThrownBy(
               () -> {
-                try (var socket = new BufferedSocket()) {
+                try (var socket = NodeSocket.open()) {
                   var connection = FramedTlsConnection.connect(socket, address, tls);
                   connection.write(RpcMessageCodec.request(1, PING));
                   connection.flush();
@@ -272,6 +275,69 @@ class TlsRpcTransportTest {
               })
           .isInstanceOf(IOException.class);
     }
+  }
+
+  @SeededTest(seeds = 3)
+  void payloadsOfAnySizeReturnUnchangedAndTheirBuffersAreReleased(Random random)
+      throws IOException {
+    var received = new CopyOnWriteArrayList<Payload>();
+    var address =
+        nodes.serve(
+            Role.DATANODE,
+            "d1",
+            (_, request) -> {
+              if (request instanceof DatanodeRequest.Write write) {
+                received.add(write.data().retain());
+                return completedFuture(Ack.OK);
+              }
+              int index = (int) ((DatanodeRequest.Read) request).sequence();
+              return completedFuture(new DatanodeRequest.DataReply(received.get(index)));
+            });
+    var checks = new ArrayList<CompletableFuture<Long>>();
+
+    for (int n = 0; n < 60; n++) {
+      // Around the sizes of a record and of a system call.
+      var bytes = new byte[(16 << 10) * random.nextInt(20) + 1 + random.nextInt(3) * 8191];
+      random.nextBytes(bytes);
+      var expected = MemorySegment.ofArray(bytes);
+      var data = random.nextBoolean() ? Payload.copyOf(expected) : Payload.of(expected);
+      var write = new DatanodeRequest.Write(1, 1, n, random.nextInt(9000), data, false);
+      var written = gateway.call(address, write, HANG).thenRun(write.data()::release);
+      var read = gateway.call(address, new DatanodeRequest.Read(1, 1, n, 0, bytes.length), HANG);
+      checks.add(
+          written.thenCombine(read, (_, reply) -> reply.bytes().moveToHeap().mismatch(expected)));
+    }
+
+    assertThat(checks).extracting(CompletableFuture::join).containsOnly(-1L);
+    await().untilAsserted(() -> assertThat(received).noneMatch(TlsRpcTransportTest::isOwned));
+  }
+
+  private static boolean isOwned(Payload data) {
+    boolean owned = data.tryRetain();
+    if (owned) {
+      data.release();
+    }
+    return owned;
+  }
+
+  @Test
+  void connectionsUseBoringSsl() throws IOException {
+    var own = nodes.enroll(Role.DATANODE, "d1");
+
+    assertThat(TlsEngineFactory.server(own.trustManager(), own.keyManager()).newEngine())
+        .isInstanceOf(ReferenceCountedOpenSslEngine.class);
+  }
+
+  @Test
+  void anInterruptedCallerDoesNotBreakTheConnection() throws IOException {
+    var address = nodes.serve(Role.DATANODE, "d1", AGREES);
+    gateway.call(address, PING, HANG).join();
+
+    Thread.currentThread().interrupt();
+    var reply = gateway.call(address, PING, HANG);
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(reply.join()).isEqualTo(Ack.OK);
   }
 
   @Test
@@ -392,11 +458,11 @@ class TlsRpcTransportTest {
               return completedFuture(Ack.OK);
             });
     var deaf = nodes.enroll(Role.GATEWAY, "g2");
-    try (var socket = new BufferedSocket()) {
-      socket.setReceiveBufferSize(4096);
+    try (var socket = NodeSocket.open()) {
+      socket.socket().setReceiveBufferSize(4096);
       var connection =
           FramedTlsConnection.connect(
-              socket, address, FramedTlsConnection.tls(deaf.trustManager(), deaf.keyManager()));
+              socket, address, TlsEngineFactory.client(deaf.trustManager(), deaf.keyManager()));
       for (int id = 0; id < 100; id++) {
         connection.write(RpcMessageCodec.request(id, new DatanodeRequest.Read(1, 1, 1, 0, length)));
       }

@@ -7,6 +7,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -17,10 +18,10 @@ import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.testing.RecordSamples;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ProtocolException;
+import java.nio.channels.Channels;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -144,22 +145,27 @@ class VersionNegotiationTest {
         software);
   }
 
+  /// Uses the JDK's TLS, as the older releases do.
   private RpcFrame askAsFirstVersion(TlsRpcServer server) throws IOException {
-    var tls = FramedTlsConnection.tls(admin.trustManager(), admin.keyManager());
+    var tls =
+        NodeRestClient.tlsContext(admin.trustManager(), admin.keyManager()).getSocketFactory();
     try (var socket =
         (SSLSocket) tls.createSocket(InetAddress.getLoopbackAddress(), server.port())) {
       var parameters = socket.getSSLParameters();
-      parameters.setApplicationProtocols(new String[] {FramedTlsConnection.PROTOCOL});
+      parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256"});
+      parameters.setApplicationProtocols(new String[] {TlsEngineFactory.PROTOCOL});
       socket.setSSLParameters(parameters);
-      frame("1.1 1.0 0").write(socket.getOutputStream());
-      RpcFrame.read(new DataInputStream(socket.getInputStream()), RpcHandshake.MAX_BYTES);
-      RpcMessageCodec.request(1, STATUS).write(socket.getOutputStream());
-      return RpcFrame.read(
-          new DataInputStream(socket.getInputStream()), FramedTlsConnection.MAX_FRAME_BYTES);
+      var input = Channels.newChannel(socket.getInputStream());
+      var output = Channels.newChannel(socket.getOutputStream());
+      frame("1.1 1.0 0").write(output);
+      RpcFrame.read(input, RpcHandshake.MAX_BYTES);
+      socket.startHandshake(); // a key update, which the JDK sends after 128 GiB
+      RpcMessageCodec.request(1, STATUS).write(output);
+      return RpcFrame.read(input, FramedTlsConnection.MAX_FRAME_BYTES);
     }
   }
 
   private static RpcFrame frame(String line) {
-    return new RpcFrame(RpcFrame.Kind.DATA, 0, line.getBytes(US_ASCII), RpcFrame.NO_DATA);
+    return new RpcFrame(RpcFrame.Kind.DATA, 0, line.getBytes(US_ASCII), Payload.EMPTY);
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.files.FileListingPage;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.nio.channels.Channels;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -67,7 +69,7 @@ final class WireFormat {
             new DatanodeRequest.Flush(1, 2, 3),
             new DatanodeRequest.Read(1, 2, 3, 4, 5))) {
       var bytes = new ByteArrayOutputStream();
-      RpcMessageCodec.request(7, packed).write(bytes);
+      RpcMessageCodec.request(7, packed).write(Channels.newChannel(bytes));
       format.add(
           "frame",
           RpcMessageCodec.name(packed.getClass()),
@@ -86,6 +88,9 @@ final class WireFormat {
       return Arrays.stream(generic.getActualTypeArguments())
           .map(this::visit)
           .collect(Collectors.joining(",", visit(generic.getRawType()) + "<", ">"));
+    }
+    if (type == Payload.class) {
+      return visit(MemorySegment.class); // both are the data of a frame
     }
     var plain = JsonRecordMapper.serializedType((Class<?>) type);
     if (!plain.getName().startsWith("io.lumeo.")) {

@@ -39,15 +39,13 @@ class WireFormatTest {
         .isEmpty();
   }
 
-  /// Nodes of protocol 1.3 accept `UpdateRemoteAttachments`, but never send it.
   @Test
   void theMessagesAreCompatibleWithThePreviousVersion() throws IOException {
     var recorded = Files.readAllLines(recording(ProtocolVersion.PREVIOUS));
 
     assertThat(recorded).hasSizeGreaterThan(300);
     assertThat(ProtocolVersion.PREVIOUS.minor()).isEqualTo(CURRENT.minor() - 1);
-    assertThat(incompatibilities(recorded, WireFormat.facts()))
-        .allMatch(fact -> fact.contains("MasterRequest.UpdateRemoteAttachments"));
+    assertThat(incompatibilities(recorded, WireFormat.facts())).isEmpty();
   }
 
   @Test

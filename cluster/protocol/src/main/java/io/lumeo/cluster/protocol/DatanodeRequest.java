@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.json.OmitIfNull;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// *generation* is the index of the command that started it. A replica persists the highest command
 /// index that it has applied, and rejects lower ones with `STALE`. A *session* is the in-memory
 /// right of one gateway to write a replica in one generation. Its writes are numbered from 1 and
-/// applied in order, exactly once.
+/// applied in order, exactly once. A replica stores the number of its last write with the data, so
+/// one that was reverted to the middle of a generation can be told from the others.
 public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest<R> {
   /// The sequence number of a [Read] outside a session.
   long CLOSED = -1;
@@ -41,10 +43,17 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
 
   /// Writes data.
   ///
+  /// @param data stays the sender's, who keeps it until the call has completed. A receiver retains
+  ///   it if it needs it after its reply
   /// @param flush whether to also [Flush] up to this sequence number before replying
-  record Write(
-      long pid, long generation, long sequence, long offset, MemorySegment data, boolean flush)
-      implements Mutation {}
+  record Write(long pid, long generation, long sequence, long offset, Payload data, boolean flush)
+      implements Mutation {
+    /// Creates a write of memory that never changes again.
+    public Write(
+        long pid, long generation, long sequence, long offset, MemorySegment data, boolean flush) {
+      this(pid, generation, sequence, offset, Payload.of(data), flush);
+    }
+  }
 
   /// Zeroes a range.
   ///
@@ -60,14 +69,40 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   ///
   /// @param sequence the sequence number that the live session of `generation` must have reached;
   ///   or [#CLOSED], which requires a complete replica of at least this generation
-  record Read(long pid, long generation, long sequence, long offset, int lengthBytes)
-      implements DatanodeRequest<DataReply> {}
+  /// @param flushed the last write of `generation` that the sender knows to be flushed, or null. A
+  ///   replica without it fails with `NOT_FOUND`. Since protocol 1.5
+  record Read(
+      long pid,
+      long generation,
+      long sequence,
+      long offset,
+      int lengthBytes,
+      @Nullable Long flushed)
+      implements DatanodeRequest<DataReply> {
+    /// Creates a read whose sender has not written in this generation.
+    public Read(long pid, long generation, long sequence, long offset, int lengthBytes) {
+      this(pid, generation, sequence, offset, lengthBytes, null);
+    }
+  }
 
-  record DataReply(MemorySegment bytes) {}
+  /// The data that was read.
+  ///
+  /// @param bytes passes from the handler to the transport, and from there to the caller
+  record DataReply(Payload bytes) {
+    /// Creates a reply of memory that never changes again.
+    public DataReply(MemorySegment bytes) {
+      this(Payload.of(bytes));
+    }
+  }
 
   /// Returns the blocks that hold data. Has the same preconditions as a [Read].
-  record GetAllocation(long pid, long generation, long sequence)
-      implements DatanodeRequest<BlockBitmap> {}
+  record GetAllocation(long pid, long generation, long sequence, @Nullable Long flushed)
+      implements DatanodeRequest<BlockBitmap> {
+    /// Creates a request whose sender has not written in this generation.
+    public GetAllocation(long pid, long generation, long sequence) {
+      this(pid, generation, sequence, null);
+    }
+  }
 
   /// Returns the blocks that may differ between two closed extents, both complete on this datanode.
   record DiffExtents(long pid, long generation, long otherPid, long otherGeneration)
@@ -115,11 +150,27 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// A position in the change history of one replica.
   record ChangeCursor(long log, long tick) {}
 
-  /// Reads one block. Has the same preconditions as a [#CLOSED] read.
+  /// Reads one block, or several adjacent ones. Has the same preconditions as a [#CLOSED] read.
   ///
-  /// @param sha256 the hex hash of the sender's block; if it matches, no data is returned
-  record FetchBlock(long pid, long generation, int block, @Nullable String sha256)
-      implements DatanodeRequest<DataReply> {}
+  /// @param sha256 the hex hash of the sender's data; if it matches, no data is returned
+  /// @param blocks how many, at most [#MAX_BLOCKS], or null for one. A datanode of protocol 1.4
+  ///   always returns one
+  record FetchBlock(
+      long pid, long generation, int block, @Nullable String sha256, @Nullable Integer blocks)
+      implements DatanodeRequest<DataReply> {
+    /// The most blocks of one request.
+    public static final int MAX_BLOCKS = 4;
+
+    /// Creates a request for one block.
+    public FetchBlock(long pid, long generation, int block, @Nullable String sha256) {
+      this(pid, generation, block, sha256, null);
+    }
+
+    /// Returns the number of requested blocks.
+    public int count() {
+      return blocks == null ? 1 : blocks;
+    }
+  }
 
   // From masters
 
@@ -178,8 +229,20 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// @param position the last position of the previous session; null after a restart, a resync that
   ///   changed the replica, or a `REPLAY` session without a flush. Replicas at equal positions have
   ///   equal content.
+  /// @param lastWrite the sequence number of the replica's last write in the generation `base`,
+  ///   also after a restart; null if a resync or an older release has written it. Since protocol
+  ///   1.5
   record PrepareResult(
-      long pid, ClusterException.@Nullable Code failure, @Nullable SessionPosition position) {}
+      long pid,
+      ClusterException.@Nullable Code failure,
+      @Nullable SessionPosition position,
+      @Nullable Long lastWrite) {
+    /// Creates a result without a last write.
+    public PrepareResult(
+        long pid, ClusterException.@Nullable Code failure, @Nullable SessionPosition position) {
+      this(pid, failure, position, null);
+    }
+  }
 
   record SessionPosition(long generation, long sequence) {}
 

@@ -23,7 +23,7 @@ public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<
   /// watches them for one heartbeat. Fails with `REFUSED` if they write in that time, and with
   /// `BUSY` if they have not flushed their last write, or one of them is an NBD writer.
   ///
-  /// @param displaceWriters unused; a gateway of protocol 1.3 still requires the field
+  /// @param displaceWriters unused; a gateway of protocol 1.4 still requires the field
   record HandOverLease(VolumeLease lease, boolean displaceWriters) implements GatewayRequest<Ack> {}
 
   /// Releases a lease if no connected client has written, and all can continue on a standby.

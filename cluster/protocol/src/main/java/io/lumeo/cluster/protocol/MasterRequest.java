@@ -101,7 +101,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// @param branch changes with every rollback
   /// @param holderAddress null if the lease is the receiver's, otherwise the address of its gateway
   /// @param ioLimits null if there are none
-  /// @param remoteAttachments unused; a master of protocol 1.3 still sends the field
+  /// @param remoteAttachments unused; a master of protocol 1.4 still sends the field
   record VolumeAttachment(
       VolumeLease lease,
       String name,
@@ -131,8 +131,16 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   ///
   /// @param seenGeneration the slot's latest generation known to the gateway. If the extent is open
   ///   in a later one, the request is a retry and returns that generation.
-  record OpenSlot(VolumeLease lease, int slot, long seenGeneration, List<String> failed)
-      implements MasterRequest<ExtentMapEntry> {}
+  /// @param flushed the last write of `seenGeneration` that all replicas have flushed, or null. A
+  ///   replica without it is evicted. Since protocol 1.5
+  record OpenSlot(
+      VolumeLease lease, int slot, long seenGeneration, List<String> failed, @Nullable Long flushed)
+      implements MasterRequest<ExtentMapEntry> {
+    /// Creates a request whose sender has not written in `seenGeneration`.
+    public OpenSlot(VolumeLease lease, int slot, long seenGeneration, List<String> failed) {
+      this(lease, slot, seenGeneration, failed, null);
+    }
+  }
 
   /// Moves a slot's extent from full datanodes to others with free space, if any. Fails with `BUSY`
   /// while the move is in progress. Whatever the result, the gateway then reopens the extent and
@@ -144,9 +152,13 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
       implements MasterRequest<Ack> {}
 
   /// Closes extents that every current replica has flushed. Extents that have since changed
-  /// generation are skipped. The gateway no longer writes in these generations.
+  /// generation are skipped. The gateway no longer writes in these generations. Each extent is
+  /// closed in a new generation, which may be committed after the reply.
   record CloseExtents(VolumeLease lease, List<ExtentGeneration> extents)
       implements MasterRequest<Ack> {}
 
-  record ExtentGeneration(long pid, long generation) {}
+  /// An extent to close.
+  ///
+  /// @param flushed as for [OpenSlot]
+  record ExtentGeneration(long pid, long generation, @Nullable Long flushed) {}
 }

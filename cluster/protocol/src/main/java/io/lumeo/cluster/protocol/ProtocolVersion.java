@@ -10,10 +10,10 @@ public record ProtocolVersion(int major, int minor) implements Comparable<Protoc
   public static final ProtocolVersion FIRST = new ProtocolVersion(1, 1);
 
   /// The version of this build.
-  public static final ProtocolVersion CURRENT = new ProtocolVersion(1, 4);
+  public static final ProtocolVersion CURRENT = new ProtocolVersion(1, 5);
 
   /// The oldest version that a running peer may have.
-  public static final ProtocolVersion PREVIOUS = new ProtocolVersion(1, 3);
+  public static final ProtocolVersion PREVIOUS = new ProtocolVersion(1, 4);
 
   private static final Comparator<ProtocolVersion> ORDER =
       Comparator.comparingInt(ProtocolVersion::major).thenComparingInt(ProtocolVersion::minor);

@@ -4,12 +4,16 @@ import io.lumeo.block.Invariant;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinDevice.Replacement;
 import java.io.IOException;
+import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.List;
 
 /// Redirects overwrites of whole blocks to new blocks, which bypass the log, so that their data is
 /// written once instead of twice. A block may be overwritten by one write, or by several in one
-/// batch.
+/// batch. A write of several blocks goes to adjacent ones, with one request to the disk.
 ///
 /// Relocation is optional: without spare space, the overwrite goes through the log. Thread-safe;
 /// each call must be part of one [change][GroupCommitter#change].
@@ -34,6 +38,55 @@ final class BlockRelocator {
     this.space = space;
     this.blockBytes = geometry.blockBytes();
     this.headroomBlocks = geometry.extentBlocks();
+  }
+
+  /// Writes whole blocks to new ones, whether they are holes, shared or overwritten.
+  ///
+  /// @return the bytes written, which may be none; the rest must be [written][#write] block by
+  ///   block
+  long writeBlocks(ThinDevice device, long offset, MemorySegment source) throws IOException {
+    int blocks = (int) (source.byteSize() / blockBytes);
+    if (source
+            .elements(MemoryLayout.sequenceLayout(blockBytes, ValueLayout.JAVA_BYTE))
+            .anyMatch(ExtentStoreEncoding::isZero)
+        || !space.tryClaimSpareBlocks(blocks, headroomBlocks)) {
+      return 0;
+    }
+    try {
+      var replaced = device.replace(offset, blocks, offer -> tryFill(offer, source));
+      for (var block : replaced) {
+        if (block.unsharedBlock() != Replacement.NONE) {
+          journal.onRelocated(block.unsharedBlock());
+        }
+      }
+      return replaced.size() * blockBytes;
+    } finally {
+      space.release(blocks);
+    }
+  }
+
+  private boolean tryFill(List<Replacement> offer, MemorySegment source) throws IOException {
+    for (var block : offer) {
+      if (!journal.canFillInPlace(block.dataBlock())
+          || (block.unsharedBlock() != Replacement.NONE
+              && journal.isReassignedInOpenBatch(block.unsharedBlock()))) {
+        return false;
+      }
+    }
+    try {
+      for (int begin = 0, end = 1; end <= offer.size(); end++) {
+        long first = offer.get(begin).dataBlock();
+        if (end == offer.size() || offer.get(end).dataBlock() != first + end - begin) {
+          data.fillAdjacent(first, source.asSlice(begin * blockBytes, (end - begin) * blockBytes));
+          begin = end;
+        }
+      }
+      return true;
+    } catch (StorageException.OutOfSpace _) {
+      // Another process has filled the file system. A part may have been written.
+      offer.forEach(block -> journal.freeBlocks(block.dataBlock(), block.dataBlock() + 1));
+      return false;
+    }
   }
 
   /// Writes a range that lies in one block.
@@ -66,7 +119,7 @@ final class BlockRelocator {
     if (from == UNMAPPED || journal.isReassignedInOpenBatch(from)) {
       return false;
     }
-    if (!space.tryClaimSpareBlock(headroomBlocks)) {
+    if (!space.tryClaimSpareBlocks(1, headroomBlocks)) {
       return false;
     }
     try {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.store;
 import static io.lumeo.cluster.store.ExtentStoreEncoding.PAGE;
 import static io.lumeo.cluster.store.ExtentStoreEncoding.U32;
 
+import io.lumeo.block.CombinedCrc;
 import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.BlockInitializingDevice;
@@ -12,8 +13,9 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.locks.StampedLock;
+import java.util.zip.CRC32C;
 
-/// The pool's data device, with a CRC32C per 4 KiB that is verified on every read. Checksums are
+/// The pool's data device, with a checksum per 4 KiB that is verified on every read. Checksums are
 /// addressed by data block, so extents that share a block share its checksums. Thread-safe.
 ///
 /// Checksums are computed only from caller-supplied or just-verified bytes. A block copy inherits
@@ -66,10 +68,20 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
 
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
+    read(offset, target, this::readPages);
+  }
+
+  @Override
+  public void readUncached(long offset, MemorySegment target) throws IOException {
+    read(offset, target, this::readPagesUncached);
+  }
+
+  private void read(long offset, MemorySegment target, PageChecksums.PageReader pages)
+      throws IOException {
     var stripe = stripe(offset);
     long stamp = stripe.readLock();
     try {
-      PageChecksums.read(offset, target, this::readPages);
+      PageChecksums.read(offset, target, pages);
     } finally {
       stripe.unlockRead(stamp);
     }
@@ -98,24 +110,42 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
   }
 
   private void readPages(long offset, MemorySegment target) throws IOException {
-    var stored = ExtentStoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
     journal.read(ExtentStoreFileType.DATA, offset, target);
+    verify(offset, target);
+  }
+
+  private void readPagesUncached(long offset, MemorySegment target) throws IOException {
+    journal.readDataUncached(offset, target);
+    verify(offset, target);
+  }
+
+  private void verify(long offset, MemorySegment target) throws IOException {
+    var stored = ExtentStoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
     journal.read(ExtentStoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
     verify(offset, target, stored);
   }
 
   private void verify(long offset, MemorySegment target, MemorySegment stored)
       throws ChecksumMismatchException {
-    long mismatch = stored.mismatch(checksums(target));
-    if (mismatch >= 0) {
-      target.fill((byte) 0);
-      throw new ChecksumMismatchException(
-          ("checksum mismatch in the 4 KiB at offset %d of %s; rewrite the block from"
-                  + " another replica")
-              .formatted(
-                  ExtentStoreFileType.DATA.contentOffset + offset + mismatch / Integer.BYTES * PAGE,
-                  journal.file(ExtentStoreFileType.DATA).name()));
+    var actual = PageChecksums.of(target, new CombinedCrc());
+    for (int page = 0; page < actual.length; page++) {
+      int expected = stored.getAtIndex(U32, page);
+      long start = (long) page * PAGE;
+      if (actual[page] != expected && checksumOfFormat1(target.asSlice(start, PAGE)) != expected) {
+        target.fill((byte) 0);
+        throw new ChecksumMismatchException(
+            ("checksum mismatch in the 4 KiB at offset %d of %s; rewrite the block from"
+                    + " another replica")
+                .formatted(
+                    ExtentStoreFileType.DATA.contentOffset + offset + start,
+                    journal.file(ExtentStoreFileType.DATA).name()));
+      }
     }
+  }
+
+  /// A page keeps this checksum until it is written again.
+  private static int checksumOfFormat1(MemorySegment page) {
+    return PageChecksums.of(page, new CRC32C())[0];
   }
 
   /// @throws ChecksumMismatchException if it covers a part of a damaged page; nothing is changed
@@ -158,6 +188,16 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     provision(block, ZEROES, 0, content);
   }
 
+  /// Fills adjacent free blocks that [can be filled in place][ExtentStoreJournal#canFillInPlace].
+  void fillAdjacent(long firstBlock, MemorySegment content) throws IOException {
+    for (long i = 0; i < content.byteSize() / blockBytes; i++) {
+      allocateChecksums(firstBlock + i);
+    }
+    var checksums = checksums(content);
+    journal.fillBlocks(firstBlock, content);
+    journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(firstBlock), checksums);
+  }
+
   /// Fills a free block from a block whose pages are all in the open batch, without reading the
   /// data file.
   void fillFromBatch(long block, long origin) throws IOException {
@@ -180,7 +220,7 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     var content = takeBuffer();
     var stored = ExtentStoreEncoding.onHeap(blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE);
     try {
-      journal.read(ExtentStoreFileType.DATA, origin * blockBytes, content);
+      journal.readDataUncached(origin * blockBytes, content);
       journal.read(ExtentStoreFileType.CHECKSUMS, checksumOffset(origin), stored);
       journal.copyBlock(block, origin, content);
       journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), stored);
@@ -217,7 +257,7 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
   }
 
   private static MemorySegment checksums(MemorySegment pages) {
-    var entries = PageChecksums.of(pages);
+    var entries = PageChecksums.of(pages, new CombinedCrc());
     var result = ExtentStoreEncoding.onHeap((long) entries.length * Integer.BYTES);
     MemorySegment.copy(entries, 0, result, U32, 0, entries.length);
     return result;

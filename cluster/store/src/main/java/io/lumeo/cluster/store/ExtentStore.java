@@ -10,8 +10,8 @@ import java.util.Map;
 /// bytes within an extent and need no alignment.
 ///
 /// The store behaves like a disk with a volatile cache. Changes that returned before a [#flush]
-/// survive a crash; later changes may be lost, and writes torn. A header is never torn, and a
-/// surviving child has the content that its parent had.
+/// survive a crash; later changes may be lost, and writes torn. A header is never torn, and
+/// survives only with all earlier changes. A surviving child has the content that its parent had.
 ///
 /// Calls block and are thread-safe, but the caller must serialize changes to one extent. They fail
 /// with [io.lumeo.block.StorageException.NotFound] for an unknown extent,

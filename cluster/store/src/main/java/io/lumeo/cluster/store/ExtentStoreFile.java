@@ -43,12 +43,20 @@ record ExtentStoreFile(ExtentStoreFileType part, String name, BlockDevice device
     device.read(part.contentOffset + offset, target);
   }
 
+  void readUncached(long offset, MemorySegment target) throws IOException {
+    device.readUncached(part.contentOffset + offset, target);
+  }
+
   boolean tryRead(long offset, MemorySegment target) throws IOException {
     return device.tryRead(part.contentOffset + offset, target);
   }
 
   void write(long offset, MemorySegment source) throws IOException {
     device.write(part.contentOffset + offset, source);
+  }
+
+  boolean tryWriteUncached(long offset, MemorySegment source) throws IOException {
+    return device.tryWriteUncached(part.contentOffset + offset, source);
   }
 
   void writeThrough(long offset, MemorySegment source) throws IOException {

@@ -21,7 +21,8 @@ record ExtentStoreFileLabel(
   /// "LumeoExt" in ASCII.
   private static final long MAGIC_VALUE = 0x7478456f656d754cL;
 
-  private static final int FORMAT_VERSION = 1;
+  /// Version 1 differs only in [the checksums of data][ChecksummedDevice].
+  private static final int FORMAT_VERSION = 2;
 
   private static final StructLayout LAYOUT =
       MemoryLayout.structLayout(
@@ -72,9 +73,9 @@ record ExtentStoreFileLabel(
         || sector.get(U64, MAGIC) != MAGIC_VALUE) {
       throw file.damaged("checksum mismatch in its label");
     }
-    if (sector.get(U32, VERSION) != FORMAT_VERSION) {
+    if (Integer.compareUnsigned(sector.get(U32, VERSION), FORMAT_VERSION) > 0) {
       throw new StorageException.Unsupported(
-          "%s has format version %d, but this release supports %d; run the release that wrote it"
+          "%s has format version %d, but this release supports up to %d; run the release that wrote it"
               .formatted(file.name(), sector.get(U32, VERSION), FORMAT_VERSION));
     }
     return new ExtentStoreFileLabel(

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 
 /// Write-ahead logging for the files of a store: the writes between two calls of [#seal] survive a
 /// crash atomically.
@@ -81,6 +82,13 @@ final class ExtentStoreJournal {
     now.overlay(part, offset, target);
   }
 
+  /// Like [#read] of the data file, but from the medium.
+  void readDataUncached(long offset, MemorySegment target) throws IOException {
+    var now = batches;
+    file(ExtentStoreFileType.DATA).readUncached(offset, target);
+    now.overlay(ExtentStoreFileType.DATA, offset, target);
+  }
+
   /// Like [#read], but returns false instead of waiting for the disk.
   boolean tryRead(ExtentStoreFileType part, long offset, MemorySegment target) throws IOException {
     var now = batches;
@@ -139,6 +147,30 @@ final class ExtentStoreJournal {
     if (fillInPlace(block, content)) {
       recordBypass(blockBytes);
     }
+  }
+
+  /// Fills adjacent free data blocks that [can be filled in place][#canFillInPlace], with one
+  /// write. A single block goes to the page cache, which may merge it with later ones.
+  void fillBlocks(long firstBlock, MemorySegment content) throws IOException {
+    var open = batches.open();
+    long endBlock = firstBlock + content.byteSize() / blockBytes;
+    for (long block = firstBlock; block < endBlock; block++) {
+      Invariant.check(
+          recent.markAllocated(block, open.number),
+          "no replay touches a block that is filled",
+          block);
+      checkUnreferenced(block * blockBytes, blockBytes);
+    }
+    var data = file(ExtentStoreFileType.DATA);
+    long offset = firstBlock * blockBytes;
+    if (content.byteSize() > blockBytes && data.tryWriteUncached(offset, content)) {
+      open.markBypassed();
+    } else {
+      data.write(offset, content);
+      writeback.onDirtied(ExtentStoreFileType.DATA, offset, content.byteSize());
+      recordBypass(content.byteSize());
+    }
+    LongStream.range(firstBlock, endBlock).forEach(open::markFilledInPlace);
   }
 
   /// Like [#fillBlock] for the `content` of block `origin`. Logs only a copy record.

@@ -120,12 +120,12 @@ final class ExtentStoreSpaceManager {
     return needed;
   }
 
-  /// Claims one block if `headroomBlocks` more would remain in the pool and in the file system.
-  /// Never waits. If it returns true, the caller must [#release] the block.
-  boolean tryClaimSpareBlock(long headroomBlocks) throws IOException {
+  /// Claims blocks if `headroomBlocks` more would remain in the pool and in the file system. Never
+  /// waits. If it returns true, the caller must [#release] them.
+  boolean tryClaimSpareBlocks(int blocks, long headroomBlocks) throws IOException {
     long onDisk = blocksLeftInFileSystem();
     synchronized (this) {
-      return tryClaim(1, Math.min(totalBlocks - usedBlocks, onDisk) - headroomBlocks);
+      return tryClaim(blocks, Math.min(totalBlocks - usedBlocks, onDisk) - headroomBlocks);
     }
   }
 

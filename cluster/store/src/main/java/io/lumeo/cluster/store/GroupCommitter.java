@@ -47,7 +47,8 @@ final class GroupCommitter {
     this.health = health;
   }
 
-  /// Runs a change of at most one data block. Unless it is refused, its failure stops the store.
+  /// Runs a change that logs at most one data block. Unless it is refused, its failure stops the
+  /// store.
   void change(Action change) throws IOException {
     if (journal.writeback().isRoundDue()) {
       journal.writeback().beginRound(this::flush);

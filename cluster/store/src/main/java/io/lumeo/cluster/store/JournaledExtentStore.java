@@ -33,6 +33,9 @@ public final class JournaledExtentStore implements ExtentStore {
   /// The maximum growth per batch; the new bitmaps must fit in the log.
   private static final long GROWTH_STEP_BLOCKS = 1 << 20;
 
+  /// The most blocks of one request to the disk, for which a commit may have to wait.
+  private static final int MAX_MERGED_BLOCKS = 4;
+
   private final ExtentStoreFileSet files;
   private final ExtentGeometry geometry;
   private final ThinPool pool;
@@ -228,7 +231,11 @@ public final class JournaledExtentStore implements ExtentStore {
     query(
         pid,
         device -> {
-          device.read(offset, target);
+          if (target.byteSize() < blockBytes) {
+            device.read(offset, target);
+          } else {
+            device.readUncached(offset, target);
+          }
           return target;
         });
   }
@@ -287,7 +294,24 @@ public final class JournaledExtentStore implements ExtentStore {
         offset,
         source.byteSize(),
         () -> blocksNeeded(pid, offset, source.byteSize(), false),
-        (at, length) -> relocator.write(device, at, source.asSlice(at - offset, length)));
+        (at, _) -> writeSome(device, at, source.asSlice(at - offset)));
+  }
+
+  private long writeSome(ThinDevice device, long offset, MemorySegment source) throws IOException {
+    long blocks = Math.min(source.byteSize() / blockBytes, MAX_MERGED_BLOCKS);
+    if (offset % blockBytes == 0 && blocks > 1) {
+      long written = relocator.writeBlocks(device, offset, source.asSlice(0, blocks * blockBytes));
+      if (written > 0) {
+        return written;
+      }
+    }
+    long length = lengthInBlock(offset, source.byteSize());
+    relocator.write(device, offset, source.asSlice(0, length));
+    return length;
+  }
+
+  private long lengthInBlock(long offset, long lengthBytes) {
+    return Math.min(lengthBytes, blockBytes - offset % blockBytes);
   }
 
   @Override
@@ -298,9 +322,11 @@ public final class JournaledExtentStore implements ExtentStore {
         offset,
         lengthBytes,
         () -> blocksNeeded(pid, offset, lengthBytes, punch),
-        (at, length) -> {
+        (at, remaining) -> {
+          long length = lengthInBlock(at, remaining);
           device.writeZeroes(at, length, mode);
           relocator.relocateIfBuffered(device, at);
+          return length;
         });
   }
 
@@ -333,10 +359,11 @@ public final class JournaledExtentStore implements ExtentStore {
     return shared.cardinality();
   }
 
-  /// A change of a range that lies in one block.
+  /// A change of the first blocks of a range.
   @FunctionalInterface
   private interface BlockUpdate {
-    void change(long offset, long lengthBytes) throws IOException;
+    /// Returns the number of bytes changed.
+    long change(long offset, long lengthBytes) throws IOException;
   }
 
   private void changeBlocks(
@@ -354,14 +381,13 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   private void changeEachBlock(long offset, long end, BlockUpdate update) throws IOException {
-    for (long at = offset; at < end; at += blockBytes - at % blockBytes) {
-      long from = at;
-      long length = Math.min(end - at, blockBytes - at % blockBytes);
+    long[] at = {offset};
+    while (at[0] < end) {
       try {
-        committer.change(() -> update.change(from, length));
+        committer.change(() -> at[0] += update.change(at[0], end - at[0]));
       } catch (StorageException.OutOfSpace e) {
         // "No space" promises that nothing has changed; replicas would differ unnoticed.
-        throw at == offset ? e : health.fail(e);
+        throw at[0] == offset ? e : health.fail(e);
       }
     }
   }

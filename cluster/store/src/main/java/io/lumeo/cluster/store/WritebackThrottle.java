@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class WritebackThrottle {
   private static final Duration ROUND_TIME = Duration.ofMillis(300);
 
+  private static final int FILE_TYPES = ExtentStoreFileType.values().length;
+
   /// The work of one round; adjacent pages are one operation.
   private record Round(long operations, long bytes) {}
-
-  private record Page(ExtentStoreFileType part, long index) {}
 
   private final ExtentStoreFileSet files;
   private final Executor background;
@@ -46,7 +46,7 @@ final class WritebackThrottle {
   // Guarded by `this`.
   private final AdaptiveLimit operationLimit = new AdaptiveLimit(16, 8192, ROUND_TIME);
   private final AdaptiveLimit byteLimit = new AdaptiveLimit(2 << 20, 256 << 20, ROUND_TIME);
-  private final Set<Page> lastPages = new HashSet<>();
+  private final Set<Long> lastPages = new HashSet<>();
   private long operations;
   private long bytes;
 
@@ -63,10 +63,15 @@ final class WritebackThrottle {
   synchronized void onDirtied(ExtentStoreFileType part, long offset, long lengthBytes) {
     long first = offset / ExtentStoreEncoding.PAGE;
     long last = (offset + lengthBytes - 1) / ExtentStoreEncoding.PAGE;
-    if (lastPages.add(new Page(part, last))) {
-      operations += lastPages.contains(new Page(part, first - 1)) ? 0 : 1;
+    if (lastPages.add(pageKey(part, last))) {
+      operations += lastPages.contains(pageKey(part, first - 1)) ? 0 : 1;
       bytes += (last - first + 1) * ExtentStoreEncoding.PAGE;
     }
+  }
+
+  /// Not a record, whose generated methods are slow until they are fully compiled.
+  private static long pageKey(ExtentStoreFileType part, long page) {
+    return page * FILE_TYPES + part.code;
   }
 
   synchronized boolean isRoundDue() {

@@ -6,10 +6,12 @@ import static io.lumeo.cluster.store.TestDataPatterns.holds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -56,6 +58,39 @@ class BlockRelocatorTest {
 
     assertThat(written.get() / (double) streamed).isLessThan(maxAmplification);
     assertThat(holds(files.crash(new Random(1)).open(), 1, start, streamed, 2)).isTrue();
+  }
+
+  /// A hole, a shared block and an unshared one.
+  @ParameterizedTest
+  @CsvSource({"0, false", "1, false", "1, true"})
+  void eachRequestOfAStreamIsOneWriteToTheDisk(long parent, boolean overwritten)
+      throws IOException {
+    var files = withFullExtent(AMPLE, 128);
+    var store = files.open(Runnable::run);
+    var request = Payload.copyOf(filled(MEBIBYTE, 2)).segment();
+    store.create(2, parent, HEADER);
+    if (overwritten) {
+      store.write(2, 0, filled(4 * MEBIBYTE, 3));
+    }
+    store.flush();
+    var lengths = new ArrayList<Long>();
+    files
+        .disk(ExtentStoreFileType.DATA)
+        .inject((operation, _, length) -> {
+          if (operation == DiskFault.Operation.WRITE) {
+            lengths.add(length);
+          }
+        });
+
+    for (int at = 0; at < 4 * MEBIBYTE; at += MEBIBYTE) {
+      store.write(2, at, request);
+    }
+
+    assertThat(lengths).hasSize(4).containsOnly((long) MEBIBYTE);
+    store.flush();
+    var reopened = files.crash(new Random(1)).open();
+    assertThat(holds(reopened, 2, 0, 4 * MEBIBYTE, 2)).isTrue();
+    assertThat(holds(reopened, 1, 0, EXTENT, 1)).isTrue();
   }
 
   @Test

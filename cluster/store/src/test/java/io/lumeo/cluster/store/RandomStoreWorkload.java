@@ -4,6 +4,7 @@ import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
 import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.aio.Payload;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -107,15 +108,19 @@ final class RandomStoreWorkload {
   private void change(long pid, boolean zero) throws IOException {
     int unit = List.of(1, 512, 4096, 4096, BLOCK / 2, BLOCK).get(random.nextInt(6));
     int offset = random.nextInt(EXTENT / unit) * unit;
-    int most = random.nextInt(3) == 0 ? 2 * BLOCK : Math.max(8192, unit);
+    int most = unit == BLOCK ? EXTENT : random.nextInt(3) == 0 ? 2 * BLOCK : Math.max(8192, unit);
     int length = (1 + random.nextInt(Math.min(most, EXTENT - offset) / unit)) * unit;
     var bytes = zero ? new byte[length] : bytes(length);
     boolean punch = zero && random.nextInt(4) > 0;
     expect(pid, offset, bytes, punch);
     if (zero) {
       store.zero(pid, offset, length, punch);
-    } else {
+    } else if (random.nextBoolean()) {
       store.write(pid, offset, MemorySegment.ofArray(bytes));
+    } else {
+      var pooled = Payload.copyOf(MemorySegment.ofArray(bytes)); // may bypass the page cache
+      store.write(pid, offset, pooled.segment());
+      pooled.release();
     }
   }
 

@@ -13,12 +13,16 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Collections;
 import java.util.Random;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -176,6 +180,18 @@ class StoreDamageTest {
   }
 
   @Test
+  void aLostWriteOfAPageThatEndsWithItsOwnCrcIsDetected() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
+    var store = withFlushedBlock(disks);
+    store.write(1, 0, pageWithItsCrc(2));
+    store.checkpoint();
+
+    disks.get(ExtentStoreFileType.DATA).write(0, pageWithItsCrc(1));
+
+    assertDamaged(store, 1, 0);
+  }
+
+  @Test
   void damageIsCopiedWithItsBlockAndRepairedByFullPageWrites() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
@@ -280,6 +296,13 @@ class StoreDamageTest {
   }
 
   /// Makes entries of 8 KiB.
+  private static MemorySegment pageWithItsCrc(int version) {
+    var page = ByteBuffer.allocate(4096).order(ByteOrder.LITTLE_ENDIAN).putInt(0, version);
+    var crc = new CRC32C();
+    crc.update(page.array(), 0, 4092);
+    return MemorySegment.ofBuffer(page.putInt(4092, (int) crc.getValue()));
+  }
+
   private static void overwriteAndFlush(ExtentStore store, int times) throws IOException {
     for (int i = 0; i < times; i++) {
       store.write(1, 0, filled(4096, 2 + i));

@@ -154,10 +154,12 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
           List.of(
               new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
     }
-    builder.step(
-        builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
-        new ClusterVolumeChange.Rollback(volume.uuid(), snapshot.uuid()));
-
+    builder.rollBackInPlace(
+        change,
+        () ->
+            builder.step(
+                builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+                new ClusterVolumeChange.Rollback(volume.uuid(), snapshot.uuid())));
     if (!change.keepSnapshot()) {
       new TrashPlanner<>(builder).delete(new Change.Delete(snapshot.uuid()));
     }

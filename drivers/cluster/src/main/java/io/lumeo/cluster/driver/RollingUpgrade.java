@@ -100,7 +100,7 @@ public final class RollingUpgrade {
     var remaining = new ArrayList<>(plan);
     try {
       while (!remaining.isEmpty()) {
-        awaitHealthy();
+        awaitHealthy(plan);
         remaining.sort(order(masters.status())); // another master may lead by now
         var step = remaining.getFirst();
         int number = plan.size() - remaining.size() + 1;
@@ -115,7 +115,7 @@ public final class RollingUpgrade {
         }
         remaining.removeFirst();
       }
-      awaitHealthy();
+      awaitHealthy(plan);
     } catch (StorageException cause) {
       var names = remaining.stream().map(UpgradeStep::node).toList();
       throw new StorageException.PartiallyApplied(
@@ -177,10 +177,12 @@ public final class RollingUpgrade {
     });
   }
 
-  private void awaitHealthy() throws StorageException {
+  private void awaitHealthy(List<UpgradeStep> plan) throws StorageException {
     await(() -> {
       var status = masters.status();
-      return availabilityBlocker(status).or(() -> repairBlocker(status));
+      return availabilityBlocker(status)
+          .or(() -> unlistedNodeBlocker(status, plan))
+          .or(() -> repairBlocker(status));
     });
   }
 
@@ -229,6 +231,17 @@ public final class RollingUpgrade {
       }
     }
     return Optional.empty();
+  }
+
+  /// A new leader lists a gateway only after its first heartbeat.
+  private static Optional<String> unlistedNodeBlocker(
+      ClusterStatus status, List<UpgradeStep> plan) {
+    var listed = NodeView.all(status).stream().map(NodeView::name).toList();
+    return plan.stream()
+        .map(UpgradeStep::node)
+        .filter(node -> !listed.contains(node))
+        .findFirst()
+        .map("waiting for a heartbeat from %s"::formatted);
   }
 
   private static Optional<String> repairBlocker(ClusterStatus status) {

@@ -29,6 +29,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
   private final String system;
   private final LvmPlanContext context;
   private final Change change;
+  private boolean isBackedUp;
 
   public LvmPlanBuilder(String system, LvmPlanContext context, Change change) {
     super(context.id());
@@ -206,6 +207,10 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
   /// Adds steps that back up the group's metadata to Lumeo's backup directory, under a
   /// [LvmMetadataBackupName].
   LvmPlanBuilder backUp() {
+    if (isBackedUp) {
+      return this;
+    }
+    isBackedUp = true;
     var directory = context.rules().backupDirectory().toString();
     var file = directory + "/" + backupName().fileName();
     return step(LvmPlanStep.harmless(

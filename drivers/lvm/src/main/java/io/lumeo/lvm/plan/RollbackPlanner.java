@@ -10,7 +10,9 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change.RollBack;
 import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -57,9 +59,10 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     if (shouldMerge(volume, snapshot, change)) {
       checkNoDependents(snapshot);
-      merge(volume, snapshot, change.keepSnapshot() ? preserveSnapshot(snapshot) : snapshot.name());
+      var merging = change.keepSnapshot() ? preserveSnapshot(snapshot) : snapshot.name();
+      builder.rollBackInPlace(change, () -> merge(volume, snapshot, merging));
     } else {
-      replace(volume, snapshot);
+      replace(volume, snapshot, builder.tagsAfterRollback(change));
       if (!change.keepSnapshot()) {
         checkNoDependents(snapshot);
         builder.step(LvmVolumePlanner.removeStep(snapshot));
@@ -151,7 +154,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                 .withUndo(
                     LvmCommandBuilder.of(
                         "lvrename", context.groupName(), merging, snapshot.name())))
-        .step(replacementStep(snapshot, merging, snapshot.name(), snapshot.active()))
+        .step(
+            replacementStep(snapshot, snapshot.tags(), merging, snapshot.name(), snapshot.active()))
         .expect("%s is kept as an identical new snapshot", snapshot.fullName());
     return merging;
   }
@@ -177,7 +181,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
   /// that undoing the plan loses no write.
-  private void replace(LogicalVolumeRow volume, LogicalVolumeRow snapshot) throws StorageException {
+  private void replace(LogicalVolumeRow volume, LogicalVolumeRow snapshot, Set<String> tags)
+      throws StorageException {
     var name = volume.fullName();
     var temporary = REPLACEMENT_NAME + context.id().shortId();
     LvmChangeValidator.requireNotInUse(volume);
@@ -187,7 +192,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var replaced = new PlanStepCondition.Named(volume.uuid(), temporary);
     builder
         .step(
-            replacementStep(volume, snapshot.name(), temporary, false)
+            replacementStep(volume, tags, snapshot.name(), temporary, false)
                 .withPreconditions(new PlanStepCondition.Named(snapshot.uuid(), snapshot.name())))
         .step(
             LvmPlanStep.of(
@@ -223,9 +228,14 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  /// The step that creates a snapshot of `source` with the tags and permission of `predecessor`.
+  /// The step that creates a snapshot of `source` with the identity and permission of
+  /// `predecessor`.
   private LvmPlanStep replacementStep(
-      LogicalVolumeRow predecessor, String source, String name, boolean active) {
+      LogicalVolumeRow predecessor,
+      Collection<String> tags,
+      String source,
+      String name,
+      boolean active) {
     var arguments = new ArrayList<>(List.of("-s"));
     arguments.addAll(LvmSnapshotPlanner.activationSkipOptions(active));
     if (predecessor.readOnly()) {
@@ -234,7 +244,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(List.of("-n", name));
     arguments.addAll(
         LvmVolumePlanner.tagOptions(
-            inheritedTags(predecessor), List.of(), context.qualify(source)));
+            withIdentity(tags, predecessor), List.of(), context.qualify(source)));
     return LvmVolumePlanner.createStep(
         context,
         Message.of("take the thin snapshot %s", context.qualify(name)),
@@ -243,8 +253,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         arguments);
   }
 
-  private SortedSet<String> inheritedTags(LogicalVolumeRow predecessor) {
-    var tags = new TreeSet<>(predecessor.tags());
+  private SortedSet<String> withIdentity(Collection<String> given, LogicalVolumeRow predecessor) {
+    var tags = new TreeSet<>(given);
     tags.removeIf(tag -> VolumeTags.planIdIn(List.of(tag)).isPresent());
     tags.add(VolumeTags.planTag(context.id()));
     tags.add(VolumeTags.identity(predecessor.uuid()));

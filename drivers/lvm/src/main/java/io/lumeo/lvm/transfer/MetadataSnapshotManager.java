@@ -106,7 +106,7 @@ public record MetadataSnapshotManager(
     return pool.metadataPercent().orElse(0) > MAX_METADATA_PERCENT;
   }
 
-  private static void checkFreeSpace(LvmHostState state, LogicalVolumeRow pool)
+  static void checkFreeSpace(LvmHostState state, LogicalVolumeRow pool)
       throws StorageException.Refused {
     LvmChangeValidator.requireHealthyPool(state, pool);
     if (isTooFull(pool)) {

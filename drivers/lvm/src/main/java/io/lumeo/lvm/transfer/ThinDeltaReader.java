@@ -2,6 +2,7 @@ package io.lumeo.lvm.transfer;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
+import io.lumeo.helper.ThinDeviceTimes;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.DmStatusReader;
 import io.lumeo.lvm.plan.LvmChangeValidator;
@@ -81,6 +82,38 @@ public record ThinDeltaReader(
     var parser = new ThinDumpParser(_ -> {});
     dump(context, volume, parser);
     return VolumeRange.normalize(parser.inherited(), volume.sizeBytes());
+  }
+
+  /// Whether a thin snapshot has a mapping that is newer than itself. A copy receives its data by
+  /// writes, so there only those count that followed its use as a base.
+  ///
+  /// @return false if the pool is too full or unhealthy to reserve a metadata snapshot, since
+  ///   deletions are what relieves it
+  public boolean wasWritten(LvmPlanContext context, String snapshot) throws StorageException {
+    var volume = context.volume(snapshot);
+    var pool = context.volume(volume.poolUuid());
+    try {
+      MetadataSnapshotManager.checkFreeSpace(context.host(), pool);
+    } catch (StorageException.Refused _) {
+      return false; // see above
+    }
+    var output =
+        metadataSnapshots.withSnapshot(
+            context.host(),
+            pool,
+            metadata ->
+                host.expectSuccess(
+                    ThinDeviceTimes.command(thinId(volume), metadata)
+                        .withTimeout(LvmPlanStep.LONG_TIMEOUT)));
+    var times =
+        ThinDeviceTimes.parse(output)
+            .orElseThrow(() ->
+                new StorageException.CommandFailed(
+                    "unexpected thin_dump output for %s on %s; check that thin_dump and awk work"
+                        .formatted(volume.fullName(), host.host())));
+    return VolumeTags.copySourceIn(volume.tags()).isPresent()
+        ? times.wasWrittenSinceLastSnapshot()
+        : times.wasWrittenSinceCreation();
   }
 
   /// Visits the mappings of a thin volume that overlap a range.

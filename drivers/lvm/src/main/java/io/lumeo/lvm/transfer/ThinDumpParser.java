@@ -21,6 +21,7 @@ final class ThinDumpParser extends XmlTagChannel {
   private final Consumer<MappedRange> visitor;
   private long blockBytes;
   private long creationTime;
+  private long lastSnapshotTime;
 
   /// @param visitor receives every mapping, inherited or not
   ThinDumpParser(Consumer<MappedRange> visitor) {
@@ -33,6 +34,7 @@ final class ThinDumpParser extends XmlTagChannel {
       blockBytes = attribute(tag, "data_block_size") * UnitFormat.SECTOR_BYTES;
     } else if (tag.startsWith("<device ")) {
       creationTime = attribute(tag, "creation_time");
+      lastSnapshotTime = attribute(tag, "snap_time");
     } else if (tag.startsWith("<single_mapping ")) {
       add(tag, attribute(tag, "origin_block"), attribute(tag, "data_block"), 1);
     } else if (tag.startsWith("<range_mapping ")) {
@@ -53,10 +55,11 @@ final class ThinDumpParser extends XmlTagChannel {
     long begin = firstBlock * blockBytes;
     long end = begin + blocks * blockBytes;
     long time = attribute(tag, "time");
-    // The clock has advanced since an inherited mapping, so a reuse of its block gets a later time.
-    var generation = time < creationTime ? Long.valueOf(time) : null;
+    // The kernel never writes through a mapping from before the device's last snapshot either. The
+    // clock has advanced since, so a reuse of its block gets a later time.
+    var generation = time < Math.max(creationTime, lastSnapshotTime) ? Long.valueOf(time) : null;
     visitor.accept(new MappedRange(begin, end - begin, dataBlock * blockBytes, generation));
-    if (generation == null) {
+    if (time >= creationTime) {
       return;
     }
     if (!inherited.isEmpty() && inherited.getLast().end() == begin) {

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the exact commands of each plan and their effect on the host.
@@ -500,6 +501,22 @@ class LvmPlansTest {
     assertThat(host.named("pool_meta0").tags).contains(VolumeTags.REPAIRED);
     assertThatThrownBy(() -> system.plan(new Change.RepairPoolMetadata(pool.uuid)))
         .isInstanceOf(StorageException.Refused.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void aRollbackTakesTheSalvageMarkOfItsSnapshot(boolean isSalvaged, boolean keepsSnapshot)
+      throws StorageException {
+    host.pool("pool", 200);
+    var home = host.thin("home", "pool", 100);
+    var snap = host.thin("snap", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
+    (isSalvaged ? snap : home).tags.add(VolumeTags.SALVAGED);
+
+    var plan = system.plan(new Change.RollBack(home.uuid, snap.uuid, keepsSnapshot, "before"));
+
+    assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
+    assertThat(host.named("home").tags.contains(VolumeTags.SALVAGED)).isEqualTo(isSalvaged);
+    assertThat(host.named("before").tags.contains(VolumeTags.SALVAGED)).isEqualTo(!isSalvaged);
   }
 
   @Test

@@ -24,17 +24,19 @@ class ThinDumpParserTest {
                 <single_mapping origin_block="2" data_block="40" time="4"/>
                 <single_mapping origin_block="3" data_block="41" time="5"/>
                 <single_mapping origin_block="4" data_block="14" time="0"/>
+                <single_mapping origin_block="5" data_block="42" time="8"/>
                 <ref name="7"/>
               </device>
             </superblock>
             """));
 
     assertThat(mappings)
-        .hasSize(5)
+        .hasSize(6)
         .contains(
             new MappedRange(0, 2 << 16, 10 << 16, 0L),
             new MappedRange(2 << 16, 1 << 16, 40 << 16, 4L),
-            new MappedRange(3 << 16, 1 << 16, 41 << 16));
+            new MappedRange(3 << 16, 1 << 16, 41 << 16, 5L),
+            new MappedRange(5 << 16, 1 << 16, 42 << 16));
     assertThat(parser.inherited())
         .containsExactly(new VolumeRange(0, 3 << 16), new VolumeRange(4 << 16, 1 << 16));
   }

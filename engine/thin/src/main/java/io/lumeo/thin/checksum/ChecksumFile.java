@@ -15,10 +15,12 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// The format of a pool's checksum file, and its header. Thread-safe.
 ///
@@ -40,13 +42,16 @@ public final class ChecksumFile {
   static final int FIRST_BITMAP_SECTOR = 8;
   static final int FIRST_TABLE_SECTOR = 128;
 
+  /// Covers about 32 MiB of data, and takes even a slow disk no longer than one page.
+  static final long CHUNK_BYTES = 32 << 10;
+
   private static final ValueLayout.OfInt U32 =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final ValueLayout.OfLong U64 =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  /// `LUMEOCS1`, where the digit is the version.
-  private static final long MAGIC = 0x3153_434f_454d_554cL;
+  /// `LUMEOCS2`, where the digit is the version.
+  private static final long MAGIC = 0x3253_434f_454d_554cL;
 
   private static final MemoryLayout HEADER =
       MemoryLayout.structLayout(
@@ -70,6 +75,9 @@ public final class ChecksumFile {
   private final BlockDevice device;
   private final long id;
   private final long regionBytes;
+
+  /// Guarded by itself.
+  private final BitSet prefetchedChunks = new BitSet();
 
   /// Replaced under this object's lock, after it is durable.
   private volatile Header header;
@@ -186,22 +194,30 @@ public final class ChecksumFile {
   /// Reads a sector's entries, or zeroes unless it is valid. A read error counts as damage.
   SectorState read(long number, int[] entries) throws StorageException {
     var sector = newSector();
-    Arrays.fill(entries, 0);
-    if ((number + 1) * SECTOR_BYTES > device.sizeBytes()) {
-      return SectorState.EMPTY;
-    }
     try {
-      device.read(number * SECTOR_BYTES, sector);
+      if (exists(number)) {
+        prefetchOnce(number);
+        device.read(number * SECTOR_BYTES, sector);
+      }
     } catch (StorageException unusable) {
       throw unusable;
     } catch (IOException _) {
+      Arrays.fill(entries, 0);
       return SectorState.DAMAGED; // the pool's error log has the cause
     }
-    if (!isSealed(sector, id, number)) {
-      return sector.mismatch(EMPTY_SECTOR) < 0 ? SectorState.EMPTY : SectorState.DAMAGED;
+    return decode(number, sector, entries);
+  }
+
+  /// Like [#read], but returns null instead of waiting for the disk, and after an error.
+  @Nullable SectorState tryRead(long number, int[] entries) {
+    var sector = newSector();
+    if (exists(number)) {
+      prefetchOnce(number);
+      if (!IoResult.of(() -> device.tryRead(number * SECTOR_BYTES, sector)).isDone()) {
+        return null;
+      }
     }
-    MemorySegment.copy(sector, U32, 0, entries, 0, ENTRIES);
-    return SectorState.VALID;
+    return decode(number, sector, entries);
   }
 
   void write(long number, int[] entries) throws IOException {
@@ -230,6 +246,32 @@ public final class ChecksumFile {
 
   void flush() throws IOException {
     device.flush();
+  }
+
+  private boolean exists(long number) {
+    return (number + 1) * SECTOR_BYTES <= device.sizeBytes();
+  }
+
+  /// Makes the first read of a chunk load all of it, with one request. If the kernel drops those
+  /// pages again, it lacks the memory for more than the ones in use.
+  private void prefetchOnce(long number) {
+    int chunk = Math.toIntExact(number * SECTOR_BYTES / CHUNK_BYTES);
+    synchronized (prefetchedChunks) {
+      if (prefetchedChunks.get(chunk)) {
+        return;
+      }
+      prefetchedChunks.set(chunk);
+    }
+    device.prefetch(chunk * CHUNK_BYTES, CHUNK_BYTES);
+  }
+
+  private SectorState decode(long number, MemorySegment sector, int[] entries) {
+    if (!isSealed(sector, id, number)) {
+      Arrays.fill(entries, 0);
+      return sector.mismatch(EMPTY_SECTOR) < 0 ? SectorState.EMPTY : SectorState.DAMAGED;
+    }
+    MemorySegment.copy(sector, U32, 0, entries, 0, ENTRIES);
+    return SectorState.VALID;
   }
 
   private void store(Header next) throws IOException {
@@ -282,12 +324,6 @@ public final class ChecksumFile {
 
   private static long offset(String field) {
     return HEADER.byteOffset(groupElement(field));
-  }
-
-  /// Returns whether a [#read] would find its sector in the page cache, or need not read it.
-  boolean isCached(long number) {
-    return (number + 1) * SECTOR_BYTES > device.sizeBytes()
-        || IoResult.of(() -> device.tryRead(number * SECTOR_BYTES, newSector())).isDone();
   }
 
   private static MemorySegment newSector() {

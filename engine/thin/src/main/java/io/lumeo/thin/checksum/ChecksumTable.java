@@ -8,6 +8,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.thin.checksum.ChecksumFile.SectorState;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -26,6 +27,8 @@ final class ChecksumTable {
 
   /// These take 10 MiB, and cover 8 GiB of data.
   static final int SLOTS = 1 << 14;
+
+  private static final long NO_SECTOR = -1;
 
   private final ChecksumFile file;
   private final LongSupplier dataBytes;
@@ -99,12 +102,14 @@ final class ChecksumTable {
     return checksums;
   }
 
-  /// Returns whether these checksums can be read or replaced without waiting for the disk.
-  boolean isCached(long offset, long lengthBytes) {
+  /// Loads checksums from the page cache. Returns whether they can then be read or replaced without
+  /// waiting for the disk.
+  boolean tryLoad(long offset, long lengthBytes) throws StorageException {
     long last = sectorOf((offset + lengthBytes - 1) / PAGE_BYTES);
     for (long number = sectorOf(offset / PAGE_BYTES); number <= last; number++) {
-      var present = slotOf(number).sector; // without the lock: a wrong answer only costs time
-      if ((present == null || present.number != number) && !file.isCached(number)) {
+      var slot = slotOf(number);
+      var present = slot.sector; // without the lock: a wrong answer only costs time
+      if ((present == null || present.number != number) && !tryLoad(slot, number)) {
         return false;
       }
     }
@@ -134,7 +139,7 @@ final class ChecksumTable {
     for (int i = 0; i < SLOTS; i++) {
       var slot = slots.get(i);
       if (slot != null) {
-        writeBack(slot, -1);
+        writeBack(slot, NO_SECTOR);
       }
     }
     requireWritable(); // last, because a concurrent eviction may add to it
@@ -158,14 +163,26 @@ final class ChecksumTable {
       var slot = slotOf(sectorOf(page));
       slot.lock.lock();
       try {
-        access.apply(load(slot, sectorOf(page)), entry, index, count);
+        access.apply(Objects.requireNonNull(load(slot, sectorOf(page), true)), entry, index, count);
       } finally {
         slot.lock.unlock();
       }
     }
   }
 
-  private Sector load(Slot slot, long number) throws StorageException {
+  private boolean tryLoad(Slot slot, long number) throws StorageException {
+    if (!slot.lock.tryLock()) {
+      return false;
+    }
+    try {
+      return load(slot, number, false) != null;
+    } finally {
+      slot.lock.unlock();
+    }
+  }
+
+  /// Returns null only if it would have to wait, and may not.
+  private @Nullable Sector load(Slot slot, long number, boolean mayWait) throws StorageException {
     var present = slot.sector;
     if (present != null && present.number == number) {
       return present;
@@ -179,7 +196,13 @@ final class ChecksumTable {
       // A sector outlives the young generation, so new ones would fill the old one with garbage.
       loaded = present == null || present.isDirty ? new Sector() : present;
       loaded.number = number;
-      var state = file.read(number, loaded.checksums);
+      var state =
+          mayWait ? file.read(number, loaded.checksums) : file.tryRead(number, loaded.checksums);
+      if (state == null) {
+        loaded.number = NO_SECTOR;
+        slot.sector = loaded;
+        return null;
+      }
       loaded.isStored = state != SectorState.EMPTY;
       loaded.wasDamaged = state == SectorState.DAMAGED;
       if (loaded.wasDamaged) {

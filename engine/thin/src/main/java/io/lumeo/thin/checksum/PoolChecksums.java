@@ -3,6 +3,7 @@ package io.lumeo.thin.checksum;
 import static io.lumeo.block.PageChecksums.PAGE_BYTES;
 import static io.lumeo.thin.checksum.ChecksumTable.UNKNOWN;
 
+import io.lumeo.block.CombinedCrc;
 import io.lumeo.block.PageChecksums;
 import io.lumeo.block.StorageException;
 import java.io.Flushable;
@@ -117,7 +118,7 @@ public final class PoolChecksums {
 
   /// Returns the stored form of the checksums of whole pages.
   static int[] of(MemorySegment pages) {
-    var checksums = PageChecksums.of(pages);
+    var checksums = PageChecksums.of(pages, new CombinedCrc());
     for (int i = 0; i < checksums.length; i++) {
       if (checksums[i] == UNKNOWN) {
         checksums[i] = 1;

@@ -24,7 +24,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// A pool's data device, with a CRC32C for each 4 KiB page that every read verifies. A page that
+/// A pool's data device, with a checksum for each 4 KiB page that every read verifies. A page that
 /// does not match fails with [CorruptDataException] until it is overwritten or
 /// [repaired][#repairs]. Thread-safe.
 ///
@@ -105,7 +105,8 @@ public final class VerifiedDisk implements BlockDevice {
       MemorySegment buffer,
       IoQueue queue,
       IoCompletion done) {
-    if (!PageChecksums.isAligned(offset, buffer) || !table.isCached(offset, buffer.byteSize())) {
+    if (!PageChecksums.isAligned(offset, buffer)
+        || !IoResult.of(() -> table.tryLoad(offset, buffer.byteSize())).isDone()) {
       done.complete(IoResult.DECLINED);
     } else if (direction == IoQueue.Direction.WRITE) {
       submitWrite(offset, buffer, queue, done);

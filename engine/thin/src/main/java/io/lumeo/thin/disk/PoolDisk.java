@@ -246,6 +246,11 @@ public final class PoolDisk implements BlockDevice {
     }
   }
 
+  @Override
+  public void startWriteback() {
+    device.startWriteback();
+  }
+
   /// Flushes the device. A lack of space counts as a disk error here: the kernel has dropped the
   /// writes, so waiting would not help.
   @Override

@@ -56,7 +56,7 @@ final class MappingLogManager implements Closeable {
       } catch (IOException e) {
         LOG.log(
             Level.WARNING,
-            "cannot replay {0}: {1}. Unflushed writes may be lost, so any mounts and guests that are left from before get errors; mount or start them again",
+            "cannot replay {0}: {1}. Unflushed writes may be lost, so any mounts and guests that are left from before get errors from this pool; mount or start them again",
             files.mappingLog(),
             e.getMessage());
         for (var entry : withoutClients(catalog).entrySet()) {

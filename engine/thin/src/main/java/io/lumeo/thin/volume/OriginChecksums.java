@@ -1,6 +1,7 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.CombinedCrc;
 import io.lumeo.block.PageChecksums;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -9,9 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
-/// The CRC32C of each block of an external origin, in memory. They verify every read, because no
+/// The checksum of each block of an external origin, in memory. They verify every read, because no
 /// timestamp reveals rot, or a write to a block device. Thread-safe once it is filled.
 final class OriginChecksums {
   /// Keeps the table within 4 MiB up to an origin of 1 TiB.
@@ -47,12 +47,12 @@ final class OriginChecksums {
     return Arrays.equals(encoded, table.encode(digest)) ? Optional.of(table) : Optional.empty();
   }
 
-  /// Returns the checksums, followed by a CRC32C of them and of the content's digest.
+  /// Returns the checksums, followed by one of them and of the content's digest.
   byte[] encode(String digest) {
     var encoded = ByteBuffer.allocate(encodedBytes());
     encoded.asIntBuffer().put(checksums);
     int end = checksums.length * Integer.BYTES;
-    var crc = new CRC32C();
+    var crc = new CombinedCrc();
     crc.update(encoded.slice(0, end));
     crc.update(digest.getBytes(StandardCharsets.US_ASCII));
     var bytes = new byte[encoded.capacity()];
@@ -101,7 +101,7 @@ final class OriginChecksums {
   }
 
   private static int crc(ByteBuffer bytes) {
-    var crc = new CRC32C();
+    var crc = new CombinedCrc();
     crc.update(bytes);
     return (int) crc.getValue();
   }

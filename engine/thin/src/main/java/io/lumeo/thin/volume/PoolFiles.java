@@ -57,6 +57,11 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     return catalog.resolveSibling(catalog.getFileName() + ".redo");
   }
 
+  /// The file in which a server counts the generations of the pool, to recognize an older copy.
+  public Path generations() {
+    return catalog.resolveSibling(catalog.getFileName() + ".generations");
+  }
+
   /// Opens the metadata or data file. In a pool's own directory it applies the checks of
   /// [TrustedDirectory]. Explicitly named files may be symbolic links, such as `/dev/vg/lv`.
   ///

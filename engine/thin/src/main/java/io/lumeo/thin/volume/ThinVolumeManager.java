@@ -981,6 +981,14 @@ public final class ThinVolumeManager implements Closeable {
     return registry.open(id);
   }
 
+  /// Like [#open(ThinDeviceId)], but writes fail if there is no space. A command can be repeated,
+  /// and may hold the locks that are needed to add space.
+  ///
+  /// @throws StorageException.NotFound if the volume or its external origin does not exist
+  public ThinDevice openForCommand(ThinDeviceId id) throws IOException {
+    return registry.openForCommand(id);
+  }
+
   // Tools
 
   /// Checks the structure and the metadata and data reference counts of a closed pool.

@@ -92,6 +92,11 @@ public final class VolumeCatalog implements Closeable {
   private static final String SHUTDOWN_RECORD = "closed";
   private static final String HOLDERS = "holders";
 
+  /// Marks a timeout that a user has set. Releases up to 0.4.0 also stored their default.
+  private static final String TIMEOUT_IS_SET = "no-space-timeout-set";
+
+  private static final Duration FORMER_DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+
   /// The offset of the record in a line, after the checksum and a space.
   private static final int RECORD_OFFSET = 9;
 
@@ -1078,6 +1083,9 @@ public final class VolumeCatalog implements Closeable {
     fields.put("read-only", Boolean.toString(options.readOnly()));
     fields.put("error-if-no-space", Boolean.toString(options.errorIfNoSpace()));
     fields.put("no-space-timeout", options.noSpaceTimeout().toString());
+    if (options.noSpaceTimeout().isPositive()) {
+      fields.put(TIMEOUT_IS_SET, "true");
+    }
     fields.put("commit-period", options.commitPeriod().toString());
     fields.put("metadata-cache", Long.toString(options.metadataCacheBytes()));
     if (options.reserveSpace()) {
@@ -1105,13 +1113,20 @@ public final class VolumeCatalog implements Closeable {
         DiscardMode.valueOf(required(fields, "discard")),
         Boolean.parseBoolean(required(fields, "read-only")),
         Boolean.parseBoolean(required(fields, "error-if-no-space")),
-        Duration.parse(required(fields, "no-space-timeout")),
+        noSpaceTimeout(fields),
         step == null
             ? null
             : new AutoExtendConfig(step, Long.parseLong(required(fields, "extend-maximum"))),
         Long.parseLong(required(fields, "metadata-cache")),
         Duration.parse(required(fields, "commit-period")),
         Boolean.parseBoolean(fields.get("reserve-space")));
+  }
+
+  private static Duration noSpaceTimeout(Map<String, String> fields) {
+    var stored = Duration.parse(required(fields, "no-space-timeout"));
+    return stored.equals(FORMER_DEFAULT_TIMEOUT) && !fields.containsKey(TIMEOUT_IS_SET)
+        ? PoolOptions.DEFAULT.noSpaceTimeout()
+        : stored;
   }
 
   private static AutoExtendConfig.@Nullable Step extensionStep(Map<String, String> fields) {

@@ -103,7 +103,7 @@ public final class VolumeDamageManager {
     var all = MemorySegment.ofArray(data);
     var zeroes = MemorySegment.ofArray(new byte[data.length]);
     // The lock keeps a discard from coming between the check and the write.
-    try (var device = registry.open(id);
+    try (var device = registry.openForCommand(id);
         var _ = registry.lock()) {
       if (pool.status().dataFreeBytes() < data.length) {
         throw new StorageException.OutOfSpace(

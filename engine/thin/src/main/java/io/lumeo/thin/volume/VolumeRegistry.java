@@ -449,6 +449,12 @@ public final class VolumeRegistry implements Closeable {
     return withExternalOrigin(id, this::openLocked);
   }
 
+  ThinDevice openForCommand(ThinDeviceId id) throws IOException {
+    var device = open(id);
+    device.stopWaitingForSpace();
+    return device;
+  }
+
   private ThinDevice openLocked(ThinVolume volume, @Nullable BlockDevice externalOrigin)
       throws IOException {
     var id = volume.id();

@@ -49,11 +49,10 @@ final class VolumeResizer {
     }
   }
 
-  /// Runs without the lock until the size is recorded, because it may wait for another thread to
-  /// free space.
+  /// Runs without the lock until the size is recorded, because freeing the blocks may take long.
   private ThinVolume shrink(ThinVolume before, long sizeBytes) throws IOException {
     registry.holdersOf(before).requireUnused(before.name());
-    try (var device = registry.open(before.id())) {
+    try (var device = registry.openForCommand(before.id())) {
       var shrink = shrink(device, before, sizeBytes);
       try {
         // Otherwise a power failure could keep the old mappings, exposing them when the volume

@@ -37,6 +37,7 @@ class ChecksumTableTest {
     });
     for (int step = 0; step < 2000; step++) {
       long offset = random.nextInt(4) * CACHE_SPAN + 4096L * random.nextInt(300);
+      var _ = table.tryLoad(random.nextInt(4) * CACHE_SPAN, 4096); // evicts, and then declines
       assertThat(table.get(offset, 1)).containsExactly(model.getOrDefault(offset, 0));
       var run = random.ints(random.nextInt(1, 200)).toArray();
       table.set(offset, run);
@@ -53,6 +54,19 @@ class ChecksumTableTest {
     for (var entry : model.entrySet()) {
       assertThat(reopened.get(entry.getKey(), 1)).containsExactly(entry.getValue());
     }
+  }
+
+  @Test
+  void aSectorFromThePageCacheIsReadOnce() throws IOException {
+    table.set(0, new int[] {1});
+    table.set(CACHE_SPAN, new int[] {2});
+
+    assertThat(table.tryLoad(0, 4096)).isTrue();
+
+    disk.inject(DiskFault.always(DiskFault.Operation.READ));
+    assertThat(table.get(0, 1)).containsExactly(1);
+    assertThat(table.tryLoad(CACHE_SPAN, 4096)).isFalse();
+    assertThat(table.hasLoss()).isFalse();
   }
 
   @Test

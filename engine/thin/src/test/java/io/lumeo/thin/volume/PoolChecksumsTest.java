@@ -18,6 +18,8 @@ import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -31,6 +33,9 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,6 +93,30 @@ class PoolChecksumsTest {
     reopen();
     expectAllReadable();
     assertThat(scrub().damagedBytes()).isZero();
+  }
+
+  @SeededTest(seeds = 8)
+  void anOlderVersionOfARecordWithItsOwnCrcIsNeitherReadNorTakenForARepair(Random seeded)
+      throws IOException {
+    random = seeded;
+    create(BLOCK);
+    var crc = random.nextBoolean() ? new CRC32C() : new CRC32();
+    int start = random.nextInt(PAGE / 2);
+    int length = random.nextInt(8, PAGE - start - Integer.BYTES + 1);
+    var older = pageWithRecord(start, length, crc);
+    var current = pageWithRecord(start, length, crc);
+    write(0, current);
+    try (var file = new RandomAccessFile(files.data().toFile(), "rw")) {
+      file.seek(dataOffset("v", 0));
+      file.write(older); // as if the disk had lost the last write
+    }
+
+    assertThat(isReadable("v", 0)).isFalse();
+    try (var device = pool.open("v")) {
+      assertThat(device.heal(0, MemorySegment.ofArray(older))).isZero();
+      assertThat(device.heal(0, MemorySegment.ofArray(current))).isEqualTo(PAGE);
+    }
+    expectAllReadable();
   }
 
   @Test
@@ -423,6 +452,15 @@ class PoolChecksumsTest {
       assertThatThrownBy(() -> write(page + 100, bytes(1000)))
           .isInstanceOf(CorruptDataException.class);
     }
+  }
+
+  /// Returns zeroes around random bytes that end with their CRC, like the superblock of ext4.
+  private byte[] pageWithRecord(int start, int length, Checksum crc) {
+    var record = bytes(length);
+    crc.reset();
+    crc.update(record);
+    var page = ByteBuffer.allocate(PAGE).order(ByteOrder.LITTLE_ENDIAN).position(start);
+    return page.put(record).putInt((int) crc.getValue()).array();
   }
 
   /// Adds 1 to a byte on the disk.

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class VolumeCatalogTest {
@@ -76,6 +78,27 @@ class VolumeCatalogTest {
     var crc = new CRC32C();
     crc.update(record.getBytes(StandardCharsets.UTF_8));
     return "%08x %s%n".formatted(crc.getValue(), record);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PT1M, 0", "PT2M, 120", "PT0S, 0"})
+  void onlyTheDefaultTimeoutOfOlderReleasesIsDropped(String stored, long seconds)
+      throws IOException {
+    Files.writeString(
+        file,
+        line("lumeo-catalog 2")
+            + line(
+                "options changes=1 commit-period=PT1S discard=PASSDOWN error-if-no-space=false"
+                    + " low-water-blocks=0 metadata-cache=0 read-only=false zero=true"
+                    + " uuid=00000000-0000-0000-0000-000000000000 no-space-timeout="
+                    + stored));
+    try (var catalog = open()) {
+      assertThat(catalog.options().noSpaceTimeout()).hasSeconds(seconds);
+      catalog.setOptions(catalog.options().withNoSpaceTimeout(Duration.ofMinutes(1)));
+    }
+    try (var catalog = open()) {
+      assertThat(catalog.options().noSpaceTimeout()).hasSeconds(60);
+    }
   }
 
   @Test

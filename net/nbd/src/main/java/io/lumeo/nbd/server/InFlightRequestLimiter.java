@@ -80,6 +80,10 @@ final class InFlightRequestLimiter {
     return requests == 0;
   }
 
+  synchronized boolean isIdle() {
+    return requests == 0;
+  }
+
   synchronized boolean hasOnlyOne() {
     return requests == 1;
   }

@@ -9,6 +9,7 @@ import static io.lumeo.nbd.protocol.NbdProtocol.CMD_FLAG_REQ_ONE;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.aio.IoCompletion;
 import io.lumeo.block.aio.IoQueue;
 import io.lumeo.block.aio.IoQueue.Direction;
 import io.lumeo.block.aio.NativeBufferPool;
@@ -146,7 +147,7 @@ final class NbdCommandExecutor {
         request.offset,
         data,
         queue,
-        result -> guarded(request, result.isDone() ? reply : repeat).run());
+        result -> guarded(request, () -> (result.needsRepeat() ? repeat : reply).run()).run());
   }
 
   private void findHoles(NbdRequest request) {
@@ -165,27 +166,47 @@ final class NbdCommandExecutor {
     responder.sendBuffer(request, buffer.bytes(0, map.read(device, request.cookie, buffer)));
   }
 
-  /// A failure after the first piece closes the connection, because the header has announced the
-  /// full length.
   private void readPiece(NbdRequest request, long doneBytes) {
     int pieceBytes = request.pieceBytes(doneBytes);
-    calls.runOnWorker(() -> {
+    long offset = request.offset + doneBytes;
+    var data = request.data(pieceBytes);
+    Step send =
+        () -> {
+          responder.clearPending(request);
+          responder.sendPiece(
+              request, doneBytes, pieceBytes, () -> readPiece(request, doneBytes + pieceBytes));
+        };
+    Step blocking =
+        () -> {
+          device.read(offset, data);
+          send.run();
+        };
+    Step repeat = () -> calls.runOnWorker(guardedPiece(request, doneBytes, blocking));
+    IoCompletion done =
+        result ->
+            guardedPiece(request, doneBytes, () -> (result.needsRepeat() ? repeat : send).run())
+                .run();
+    responder.markPending(request);
+    calls.runOnLoop(
+        guardedPiece(
+            request, doneBytes, () -> device.submit(Direction.READ, offset, data, queue, done)));
+  }
+
+  /// A failure after the first piece closes the connection, because the header has announced the
+  /// full length.
+  private Runnable guardedPiece(NbdRequest request, long doneBytes, Step step) {
+    if (doneBytes == 0) {
+      return guarded(request, step);
+    }
+    return () -> {
       try {
-        responder.markPending(request);
-        device.read(request.offset + doneBytes, request.data(pieceBytes));
-        responder.clearPending(request);
-        responder.sendPiece(
-            request, doneBytes, pieceBytes, () -> readPiece(request, doneBytes + pieceBytes));
+        step.run();
       } catch (IOException | RuntimeException | Error e) {
-        if (doneBytes == 0) {
-          responder.fail(request, e);
-        } else {
-          LOG.log(Level.WARNING, "Dropping a client: a read failed in the middle of its reply", e);
-          disconnect.run();
-          responder.release(request);
-        }
+        LOG.log(Level.WARNING, "Dropping a client: a read failed in the middle of its reply", e);
+        disconnect.run();
+        responder.release(request);
       }
-    });
+    };
   }
 
   private void startWrite(NbdRequest request) {

@@ -91,6 +91,8 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     } else if (serving.isStalled(nowNanos)) {
       stalled = true;
       closeChannel();
+    } else {
+      serving.failAbandonedWrites();
     }
   }
 

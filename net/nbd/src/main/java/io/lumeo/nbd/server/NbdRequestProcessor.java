@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.aio.IoLoop;
 import io.lumeo.block.aio.NativeBufferPool;
 import io.lumeo.block.linux.ChannelDescriptors;
+import io.lumeo.block.linux.PeerProcess;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
@@ -29,6 +30,7 @@ final class NbdRequestProcessor {
   private static final System.Logger LOG = System.getLogger(NbdRequestProcessor.class.getName());
 
   private final NbdChannel channel;
+  private final int descriptor;
   private final NbdHandshakeResult session;
   private final NbdServerContext resources;
   private final NativeBufferPool pool;
@@ -51,6 +53,10 @@ final class NbdRequestProcessor {
   private volatile boolean dropping;
   private volatile boolean isAborted;
   private volatile boolean isWritingPiece;
+  private volatile boolean hasInputEnded;
+
+  /// Used only by the watchdog.
+  private boolean hasFailedWaits;
 
   // Used only by the loop.
   private boolean isReading = true;
@@ -109,7 +115,8 @@ final class NbdRequestProcessor {
     validator = new NbdRequestValidator(session, resources.limits().payloadBytes());
     requests = new NbdRequestReader(channel, pool);
     channel.socket().configureBlocking(false);
-    registration = resources.loops().register(ChannelDescriptors.of(channel.socket()), this::serve);
+    descriptor = ChannelDescriptors.of(channel.socket());
+    registration = resources.loops().register(descriptor, this::serve);
     replies = new NbdReplyWriter(channel, registration);
     inFlight = new InFlightRequestLimiter(resources, registration::wake);
     responder = new NbdResponder(session, replies, inFlight, pool, counters, isRestarting);
@@ -157,6 +164,21 @@ final class NbdRequestProcessor {
         || replies.stallTimer().exceeds(limitNanos, nowNanos);
   }
 
+  /// Fails the writes that wait for space, if their client is gone. They would otherwise keep the
+  /// volume in use, also from the deletion that could free that space. Does not block.
+  void failAbandonedWrites() {
+    if (!hasFailedWaits && !inFlight.isIdle() && isClientGone()) {
+      resources.threads().execute(session.export()::stopWaitingForSpace);
+      hasFailedWaits = true;
+    }
+  }
+
+  /// A connection that is at its limits does not read, and so does not see the end of its input.
+  private boolean isClientGone() {
+    // After a close, the descriptor may have been reused.
+    return hasInputEnded || (PeerProcess.hasHungUp(descriptor) && channel.socket().isOpen());
+  }
+
   private void serve(boolean isReadable) {
     boolean closes = isAborted;
     if (closes) {
@@ -165,6 +187,9 @@ final class NbdRequestProcessor {
     }
     boolean needsBytes = isReading && receiveAll(isReadable);
     boolean isFinished = false;
+    if (!isReading) {
+      hasInputEnded = true;
+    }
     if (!isReading && !isWritingPiece) {
       dropInput();
       isFinished = inFlight.isEmpty();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.aio.NativeBuffer;
 import io.lumeo.block.aio.NativeBufferPool;
+import java.lang.foreign.MemorySegment;
 import org.junit.jupiter.api.Test;
 
 class ServerHeuristicsTest {
@@ -62,6 +63,18 @@ class ServerHeuristicsTest {
           .isBetween(length, 2 * length + 8192);
       assertThat(NativeBufferPool.sizeBytes(size)).isEqualTo(size);
     }
+  }
+
+  @Test
+  void aBufferThatThePoolDropsLosesItsPagesWithoutACollection() {
+    var pool = new NativeBufferPool(0, NativeBuffer::new);
+    var buffer = pool.acquire(1 << 20);
+    buffer.segment().fill((byte) 1);
+
+    pool.release(buffer);
+
+    var middle = buffer.slice(64 << 10, 896 << 10);
+    assertThat(middle.mismatch(MemorySegment.ofArray(new byte[896 << 10]))).isEqualTo(-1);
   }
 
   @Test

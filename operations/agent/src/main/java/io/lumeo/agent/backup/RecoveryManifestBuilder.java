@@ -97,7 +97,7 @@ public record RecoveryManifestBuilder(
                 .sum(),
         pool.dataFile() == null
             ? null
-            : new RecoveryManifest.PoolProperties(pool.unitBytes(), pool.properties()),
+            : RecoveryManifest.PoolProperties.of(pool.unitBytes(), pool.properties()),
         catalog.pending().isCopy(),
         omitted(inventory));
   }

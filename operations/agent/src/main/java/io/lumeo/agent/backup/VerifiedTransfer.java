@@ -2,8 +2,10 @@ package io.lumeo.agent.backup;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.copies.CopyChecksumVerifier;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.VerifiedSnapshotView;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -46,6 +48,50 @@ public record VerifiedTransfer(
       SnapshotCopier.ChangeApplier applier,
       ForwardingStorageSystem.Operation<T> transfer)
       throws StorageException {
+    return withBackups(
+        system,
+        snapshot,
+        destination,
+        applier,
+        backups ->
+            VerifiedSnapshotView.transfer(
+                system, inventory, snapshot, catalog.directory(), backups, applier, transfer));
+  }
+
+  /// Compares a copy with all earlier checksums, for a use that does not read it through Lumeo.
+  ///
+  /// @throws StorageException.Damaged if it is damaged
+  public void verify(
+      StorageSystem system,
+      Inventory inventory,
+      Volume copy,
+      SnapshotCopier.ChangeApplier applier,
+      ProgressMonitor progress)
+      throws StorageException {
+    var verifier =
+        new CopyChecksumVerifier(system, inventory, catalog.directory(), applier, progress);
+    withBackups(
+        system,
+        copy,
+        "",
+        applier,
+        backups -> {
+          verifier.verify(copy, backups);
+          return copy;
+        });
+  }
+
+  private interface BackupsUser<T> {
+    T use(VerifiedSnapshotView.EarlierBackups backups) throws StorageException;
+  }
+
+  private <T> T withBackups(
+      StorageSystem system,
+      Volume snapshot,
+      String destination,
+      SnapshotCopier.ChangeApplier applier,
+      BackupsUser<T> user)
+      throws StorageException {
     var sessions = new ArrayList<RepositorySession>();
     var checks = new ArrayList<BackupCrossCheck>();
     for (var last : catalog.read().lastBackups()) {
@@ -68,8 +114,7 @@ public record VerifiedTransfer(
           }
         };
     try {
-      return VerifiedSnapshotView.transfer(
-          system, inventory, snapshot, catalog.directory(), backups, applier, transfer);
+      return user.use(backups);
     } finally {
       sessions.forEach(RepositorySession::close);
     }

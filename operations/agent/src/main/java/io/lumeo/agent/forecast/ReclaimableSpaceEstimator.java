@@ -35,7 +35,7 @@ record ReclaimableSpaceEstimator(
     for (var line : snapshotsByVolume(pool).values()) {
       line.stream()
           .limit(Math.max(0, line.size() - KEPT))
-          .filter(snapshot -> snapshot.holds().isEmpty() && snapshot.states().isEmpty())
+          .filter(RetentionCandidate::isDispensable)
           .forEach(snapshot -> spare.add(snapshot.uuid()));
     }
     return new Estimate(spare.size(), freedBytes(pool, spare));

@@ -312,9 +312,6 @@ public final class MigrationCutover {
       throws StorageException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
-    if (old.tags().contains(VolumeTags.SALVAGED)) {
-      tags.add(VolumeTags.SALVAGED);
-    }
     var clone =
         new Change.CreateClone(
             copy, migration.draftName(targetState), false, tags, VolumeSettings.NONE, null);

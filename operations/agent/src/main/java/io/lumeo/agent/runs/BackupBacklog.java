@@ -138,13 +138,13 @@ record BackupBacklog(BackupDestination destination) {
   }
 
   /// A damaged backup must not take the place of a good one, so it stays until it is repaired or
-  /// forgotten.
+  /// forgotten. Those of a salvaged volume expire, because each run adds one.
   private List<VolumeBackup> expirable(Set<String> histories) throws StorageException {
     var catalog = destination.context().catalog().read();
     return destination.backups(backup ->
         histories.contains(backup.history())
             && catalog.owns(backup.version())
-            && !catalog.isDamaged(backup));
+            && (backup.salvaged() ? backup.damage() == null : !catalog.isDamaged(backup)));
   }
 
   private void backUp(String uuid, BiConsumer<String, String> onDone) throws IOException {
@@ -225,16 +225,18 @@ record BackupBacklog(BackupDestination destination) {
     backups.forEach(backup ->
         candidates.put(
             backup.snapshotUuid(),
-            candidate(backup.snapshotUuid(), backup.history(), backup.takenAt())));
+            candidate(backup.snapshotUuid(), backup.history(), backup.takenAt())
+                .markedIfSalvaged(backup.salvaged())));
     snapshots.stream()
         .filter(Volume::readOnly)
         .forEach(one ->
             candidates.put(
                 one.uuid(),
                 candidate(
-                    one.uuid(),
-                    VolumeBackup.historyOf(inventory, one),
-                    SnapshotCopier.takenAt(one))));
+                        one.uuid(),
+                        VolumeBackup.historyOf(inventory, one),
+                        SnapshotCopier.takenAt(one))
+                    .markedIfSalvaged(one.tags().contains(VolumeTags.SALVAGED))));
     var kept =
         plan(candidates.values()).kept().stream()
             .map(RetentionCandidate::uuid)
@@ -265,6 +267,7 @@ record BackupBacklog(BackupDestination destination) {
                 backups.stream()
                     .map(backup ->
                         candidate(backup.id(), series.apply(backup), backup.takenAt())
+                            .markedIfSalvaged(backup.salvaged())
                             .markedIfMisdated(misdated))
                     .toList())
             .deletions()

@@ -199,12 +199,24 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
     var chosen = new ArrayList<Volume>();
     for (var snapshot : valid) {
       if (!isLastCompleteStore(policy, snapshot)
+          && !isLastIntact(snapshot, valid)
           && left.merge(String.valueOf(snapshot.origin()), -1, Integer::sum)
               >= policy.retention().minimum()) {
         chosen.add(snapshot);
       }
     }
     return chosen;
+  }
+
+  private static boolean isLastIntact(Volume snapshot, List<Volume> all) {
+    return RetentionCandidate.lastIntact(
+            all.stream()
+                .filter(it -> Objects.equals(it.origin(), snapshot.origin()))
+                .sorted(OLDEST_FIRST.reversed())
+                .map(VolumeSelection::facts)
+                .toList())
+        .filter(last -> last.uuid().equals(snapshot.uuid()))
+        .isPresent();
   }
 
   /// A group's classic snapshots that nothing protects, oldest first.
@@ -234,7 +246,8 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
   private static boolean isUnused(Volume snapshot) {
     var facts = VolumeSelection.facts(snapshot);
     return facts.holds().isEmpty()
-        && Set.of(RetentionCandidate.State.INVALID).containsAll(facts.states());
+        && Set.of(RetentionCandidate.State.INVALID, RetentionCandidate.State.SALVAGED)
+            .containsAll(facts.states());
   }
 
   private static boolean isOf(ResolvedPolicy policy, Volume snapshot) {

@@ -114,14 +114,15 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
   private static RetentionCandidate asCopy(
       RetentionCandidate snapshot, String id, boolean isWanted) {
     return new RetentionCandidate(
-        snapshot.uuid(),
-        snapshot.name(),
-        snapshot.volume(),
-        snapshot.createdAt(),
-        id,
-        new TreeSet<>(isWanted ? Set.of(id) : Set.<String>of()),
-        Set.of(),
-        snapshot.classes());
+            snapshot.uuid(),
+            snapshot.name(),
+            snapshot.volume(),
+            snapshot.createdAt(),
+            id,
+            new TreeSet<>(isWanted ? Set.of(id) : Set.<String>of()),
+            Set.of(),
+            snapshot.classes())
+        .markedIfSalvaged(snapshot.states().contains(RetentionCandidate.State.SALVAGED));
   }
 
   /// The time up to which these volumes are replicated: the oldest of their newest copies. Empty if

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -36,7 +37,7 @@ import java.util.stream.Collectors;
 /// explanations show the same plan.
 public final class RetentionRun {
   private static final Set<RetentionCandidate.State> LOST =
-      Set.of(RetentionCandidate.State.INVALID);
+      Set.of(RetentionCandidate.State.INVALID, RetentionCandidate.State.SALVAGED);
 
   private static final System.Logger LOG = System.getLogger(RetentionRun.class.getName());
 
@@ -280,6 +281,37 @@ public final class RetentionRun {
         snapshot.uuid(), new TreeSet<>(), SnapshotTags.ownership(snapshot.tags()));
   }
 
+  /// Releases a snapshot that is about to be deleted, if it has data of its own although its
+  /// permission no longer shows that. A dry run does not ask, because that may activate the pool.
+  ///
+  /// @param freesSpace whether its pool needs the space, which matters more than a failed check
+  /// @return empty if it may be deleted
+  Optional<JobActionResult> releaseIfWritten(Volume snapshot, boolean freesSpace)
+      throws IOException {
+    if (context.isDry()
+        || snapshot.kind() != Volume.Kind.THIN_SNAPSHOT
+        || VolumeTags.isInTrash(snapshot.tags())
+        || !SnapshotTags.isCreatedReadOnly(snapshot.tags())) {
+      return Optional.empty();
+    }
+    try {
+      if (!context.system().data().wasWritten(snapshot.uuid())) {
+        return Optional.empty();
+      }
+    } catch (StorageException failure) {
+      if (!freesSpace) {
+        return Optional.of(JobActionResult.notStarted(failure));
+      }
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "{0} is deleted for space, without a check for writes: {1}",
+          snapshot.name(),
+          failure.getMessage());
+      return Optional.empty();
+    }
+    return Optional.of(release(context.host(), snapshot));
+  }
+
   private static List<Change.CreateSnapshot> snapshotsIn(Change change) {
     return switch (change) {
       case Change.CreateSnapshot one -> List.of(one);
@@ -290,8 +322,16 @@ public final class RetentionRun {
 
   private JobActionResult delete(Inventory inventory, RetentionCandidate snapshot, String reason)
       throws IOException {
+    var volume = inventory.volume(snapshot.uuid());
+    var kept =
+        volume.isEmpty()
+            ? Optional.<JobActionResult>empty()
+            : releaseIfWritten(volume.get(), false);
+    if (kept.isPresent()) {
+      return kept.get();
+    }
     var trash = context.configuration().trash();
-    var kind = inventory.volume(snapshot.uuid()).map(Volume::kind).orElse(null);
+    var kind = volume.map(Volume::kind).orElse(null);
     var timeToLive = kind == Volume.Kind.CLASSIC_SNAPSHOT ? trash.classic() : trash.thin();
     var intent = context.intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid());
     return context.attempt(

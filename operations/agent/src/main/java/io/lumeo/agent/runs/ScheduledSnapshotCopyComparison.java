@@ -7,6 +7,7 @@ import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.SnapshotCopySettings;
+import io.lumeo.copies.CopyChecksumVerifier;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
@@ -21,8 +22,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Compares one policy's copies with their source snapshots on the schedule of its `comparison`. It
-/// runs on the thread of the [SnapshotReplicator], so it never overlaps with a copy.
+/// Compares one policy's copies with their source snapshots on the schedule of its `comparison`,
+/// and with their recorded checksums if their pool has none of its own. It runs on the thread of
+/// the [SnapshotReplicator], so it never overlaps with a copy.
 ///
 /// @param context of the host that has the snapshots
 record ScheduledSnapshotCopyComparison(
@@ -34,7 +36,7 @@ record ScheduledSnapshotCopyComparison(
   Instant runIfDue(
       SnapshotCopyRun copies, Inventory here, SnapshotCopyTarget there, ProgressMonitor progress)
       throws IOException {
-    var timetable = settings.comparison().orElse(null);
+    var timetable = settings.comparisonSchedule(there.pool().lacksChecksums()).orElse(null);
     if (timetable == null) {
       return Instant.MAX;
     }
@@ -63,11 +65,42 @@ record ScheduledSnapshotCopyComparison(
         report.add(name, JobActionResult.notStarted(failure));
       }
     }
+    if (there.pool().lacksChecksums()) {
+      compareWithChecksums(copies, here, there, report, progress);
+    }
     context.end(
         due.run().get(),
         progress.isCancelled() ? JobRunRecord.Result.INTERRUPTED : report.result(),
         report.detail());
     return context.now();
+  }
+
+  /// This also covers the copies whose source snapshots have expired.
+  private void compareWithChecksums(
+      SnapshotCopyRun copies,
+      Inventory here,
+      SnapshotCopyTarget there,
+      JobRunReport report,
+      ProgressMonitor progress) {
+    try {
+      SnapshotCopyRun.checkReadable(there.host());
+      var system = there.host().system();
+      var inventory = system.basicInventory();
+      var own = inventory.volumes().stream().filter(this::isOwn).toList();
+      var verifier =
+          new CopyChecksumVerifier(
+              system, inventory, context.catalog().directory(), copies.applier(), progress);
+      // The marks on damaged copies keep the alert firing.
+      verifier
+          .sweep(
+              own, copy -> VolumeTags.copySourceIn(copy.tags()).flatMap(here::volume).isPresent())
+          .forEach((copy, damage) ->
+              report.add(
+                  inventory.distinctNameOf(copy),
+                  new JobActionResult.Done(PlanOutcome.Result.DONE, damage)));
+    } catch (StorageException failure) {
+      report.add(there.host().name(), JobActionResult.notStarted(failure));
+    }
   }
 
   /// The problems to report: diverged copies, and a comparison that could not finish.
@@ -82,7 +115,7 @@ record ScheduledSnapshotCopyComparison(
       problems.add(SnapshotCopyRun.divergence(there, diverged));
     }
     settings
-        .comparison()
+        .comparisonSchedule(there.pool().lacksChecksums())
         .flatMap(_ -> context.history().lastEnded(task(), context.name()))
         .flatMap(JobRunRecord::end)
         .filter(end -> end.result() != JobRunRecord.Result.DONE)
@@ -92,9 +125,12 @@ record ScheduledSnapshotCopyComparison(
   }
 
   private boolean isDiverged(Volume copy) {
+    return copy.tags().contains(VolumeTags.DIVERGED) && isOwn(copy);
+  }
+
+  private boolean isOwn(Volume copy) {
     var run = SnapshotTags.run(copy.tags());
-    return copy.tags().contains(VolumeTags.DIVERGED)
-        && !VolumeTags.isInTrash(copy.tags())
+    return !VolumeTags.isInTrash(copy.tags())
         && run != null
         && run.policy().equals(settings.id())
         && SnapshotTags.isFrom(context.name(), copy.tags());

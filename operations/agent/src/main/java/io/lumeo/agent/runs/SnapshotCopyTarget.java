@@ -1,15 +1,20 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
@@ -80,6 +85,41 @@ public record SnapshotCopyTarget(ManagedHost host, Inventory inventory, Pool poo
         .map(BackupCatalog::poolAddress)
         .orElseGet(
             () -> BackupCatalog.systemAddress(location.displayAddress(), inventory.nameOf(pool)));
+  }
+
+  /// Checks that a policy would not become the second writer of the pool. Until its first round,
+  /// the catalog does not know the pool, so a copy of the installation shows only in what it has
+  /// sent.
+  ///
+  /// @param source the inventory of a system whose snapshots the policy copies
+  /// @throws Refused if this installation is a copy, or a copy of it was here first
+  public void checkWritable(
+      BackupCatalog catalog, String policy, SnapshotCopySettings settings, Inventory source)
+      throws StorageException {
+    var contents = catalog.read();
+    contents.checkWritable(address());
+    var own = InstallationId.of(host).orElse(null);
+    if (own == null || contents.destinations().containsKey(address())) {
+      return;
+    }
+    for (var copy : inventory.volumes()) {
+      var writer = VolumeTags.foreignInstallation(own.id(), copy.tags()).orElse(null);
+      var facts = SnapshotTags.read(copy, false, false);
+      // A pool that was copied before it had an ID is known by its volumes, unless those were
+      // restored from backups.
+      if (writer != null
+          && (settings.id() + "@" + writer).equals(facts.owner())
+          && !VolumeTags.isInTrash(copy.tags())
+          && (own.isTwin(writer)
+              || (contents.restoredFrom() == null && source.volume(facts.volume()).isPresent()))) {
+        throw new Refused(
+            "another copy of this pool or machine replicates to %s".formatted(host.name()),
+            RemedyAction.ADOPT_POLICY
+                .of(policy)
+                .withInstruction(
+                    "use another destination, or if that one is gone, run '{command}'"));
+      }
+    }
   }
 
   /// Records that an installation copies to the pool, so that no copy of the installation will.

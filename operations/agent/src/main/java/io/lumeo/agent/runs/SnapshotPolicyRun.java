@@ -341,6 +341,10 @@ final class SnapshotPolicyRun {
     if (SnapshotTags.isModified(snapshot)) {
       return context.refuse(intent("snapshot.purge", snapshot), "it was renamed or made writable");
     }
+    var kept = new RetentionRun(context).releaseIfWritten(snapshot, true);
+    if (kept.isPresent()) {
+      return kept.get();
+    }
     var change = new Change.Delete(snapshot.uuid(), VolumeTags.isInTrash(snapshot.tags()));
     return context.attempt(intent("snapshot.purge", snapshot), change, reason);
   }

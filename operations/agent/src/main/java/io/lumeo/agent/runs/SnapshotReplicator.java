@@ -285,6 +285,9 @@ public final class SnapshotReplicator {
                   new Unavailable(
                       "destination system %s is not managed yet".formatted(settings.to())));
       var there = SnapshotCopyTarget.on(target, settings.pool());
+      if (VolumeMigration.of(policy.settings()).isEmpty()) { // a migration cannot be adopted
+        there.checkWritable(context.catalog(), policy.id(), settings, here);
+      }
       there.claim(context.catalog());
       return there;
     }

@@ -7,7 +7,7 @@ import io.lumeo.alerts.AlertRule.Step;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.metrics.StorageMetrics;
-import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.health.HostShell;
 import java.nio.file.Path;
@@ -177,7 +177,7 @@ class AlertSettingsResolverTest {
                 hosts: [{name: local, kind: pool, directory: /srv/my pool}]
                 """)
             .withFile(Path.of("/srv/my pool/./lumeo.yaml"));
-    assertThat(own.withFile(Configuration.DEFAULT_FILE).commandOptions()).isEmpty();
+    assertThat(own.withFile(ConfigurationDirectory.DEFAULT_FILE).commandOptions()).isEmpty();
     assertThat(AlertSettingsResolver.settings(own, List.of()).rules())
         .flatMap(rule -> rule.next())
         .filteredOn(step -> step.action().isBuiltIn())

@@ -28,6 +28,7 @@ import io.lumeo.copies.restic.ResticSnapshot;
 import io.lumeo.copies.restic.ScryptCost;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.Slow;
 import java.io.IOException;
@@ -38,6 +39,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -306,6 +308,33 @@ class BackupSchedulerTest {
     assertThat(report.lines()).hasSize(1);
     assertThat(report.lines().getFirst().result().message())
         .contains("backed up to", BackupListing.read(repository).backups().getLast().shortId());
+  }
+
+  @Test
+  void salvagedVolumeIsStillBackedUpAndKeepsItsLastIntactBackup() throws Exception {
+    configure("0 12 * * *", "");
+    pass(2, Duration.ofDays(1));
+    var mark = new TreeSet<>(List.of(VolumeTags.SALVAGED));
+    host.apply(host.plan(new Change.SetTags(home, mark, new TreeSet<>())), ProgressMonitor.none());
+
+    pass(6, Duration.ofDays(1));
+
+    assertThat(backupTimes())
+        .containsExactly(daysAgo(6), daysAgo(3), daysAgo(2), daysAgo(1), daysAgo(0));
+    assertThat(BackupListing.read(repository).backups())
+        .extracting(VolumeBackup::salvaged)
+        .containsExactly(false, true, true, true, true);
+    assertThat(fixture.records("backup.create").getLast().entry().reason())
+        .contains("incremental from");
+    assertThat(host.contents().snapshotsOf(home))
+        .filteredOn(snapshot -> !VolumeTags.isInTrash(snapshot.tags()))
+        .extracting(SnapshotCopier::takenAt)
+        .containsExactly(daysAgo(6), daysAgo(1), daysAgo(0)); // yesterday's was the base
+
+    host.apply(host.plan(new Change.SetTags(home, new TreeSet<>(), mark)), ProgressMonitor.none());
+    pass(4, Duration.ofDays(1));
+
+    assertThat(backupTimes()).containsExactly(daysAgo(3), daysAgo(2), daysAgo(1), daysAgo(0));
   }
 
   private void configure(String schedule, String more) throws Exception {

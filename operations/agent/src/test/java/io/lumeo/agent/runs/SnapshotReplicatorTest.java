@@ -17,6 +17,7 @@ import io.lumeo.copies.SnapshotDamage;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Verifies that a policy's snapshots are replicated to another host despite network failures.
@@ -290,6 +292,43 @@ class SnapshotReplicatorTest {
     nextDay();
     copy();
     assertThat(copies()).hasSize(3);
+  }
+
+  /// Neither has a record of the target. They are twins if the state had an ID when it was copied.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPoolThatWasCopiedBeforeItsFirstRoundDoesNotBecomeASecondWriter(
+      boolean isTwin, @TempDir Path copied) throws Exception {
+    var database = fixture.state().database();
+    var first =
+        InstallationId.open(database, directory, new Random(1)).scope(AgentFixture.host(backup));
+    var second =
+        (isTwin
+                ? InstallationId.open(database, copied, new Random(1))
+                : new InstallationId("0123456789abcdef"))
+            .scope(AgentFixture.host(backup));
+    copying =
+        new SequentialReplicator(fixture.on(AgentFixture.host(source)), _ -> Optional.of(first));
+    protect();
+    nextDay();
+    copy();
+    int applied = backup.applied().size();
+
+    Files.delete(configuration.state().resolve("backup-catalog.json"));
+    copying =
+        new SequentialReplicator(fixture.on(AgentFixture.host(source)), _ -> Optional.of(second));
+    nextDay();
+    copy();
+    assertThat(backup.applied()).hasSize(applied);
+    assertThat(fixture.problems().all())
+        .singleElement()
+        .asString()
+        .contains("another copy of this pool");
+
+    SnapshotCopyTarget.on(second, Optional.empty()).claim(fixture.on(second).catalog()); // adoption
+    nextDay();
+    copy();
+    assertThat(backup.applied()).hasSizeGreaterThan(applied);
   }
 
   private List<RetentionCandidate> expiredCopies() throws StorageException {
@@ -631,5 +670,84 @@ class SnapshotReplicatorTest {
         .filteredOn(copy -> !VolumeTags.hasPolicy(copy.tags()))
         .extracting(Volume::uuid)
         .containsExactly(used);
+  }
+
+  @Test
+  void salvagedVolumeIsStillReplicatedAndKeepsItsLastIntactCopy() throws Exception {
+    configure(POLICY + COPIES.replace("monthly: 3", "monthly: 0"));
+    protect();
+    nextDay();
+    copy();
+    var intact = copies().getLast().uuid();
+    var mark = new TreeSet<>(List.of(VolumeTags.SALVAGED));
+    source.apply(
+        source.plan(new Change.SetTags(home, mark, new TreeSet<>())), ProgressMonitor.none());
+
+    for (int day = 0; day < 8; day++) {
+      nextDay();
+      copy();
+      protect();
+    }
+
+    assertThat(copies())
+        .as("five days, the last intact one, and one that arrived after retention had run")
+        .hasSize(7)
+        .filteredOn(copy -> !copy.tags().contains(VolumeTags.SALVAGED))
+        .extracting(Volume::uuid)
+        .containsExactly(intact);
+    assertThat(held()).hasSize(1);
+    assertThat(fixture.results("snapshot.copy")).hasSize(9);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, '', true",
+    "false, '{enabled: false}', false",
+    "true, '', false",
+    "true, '{}', true"
+  })
+  void copiesWithoutChecksumsAreComparedMonthlyByDefault(
+      boolean hasChecksums, String comparison, boolean isCompared) throws Exception {
+    if (!hasChecksums) {
+      backup.without(StorageCapability.REPAIR_DATA);
+    }
+    configure(
+        POLICY + COPIES + (comparison.isEmpty() ? "" : "        comparison: " + comparison + "\n"));
+    protect();
+
+    passDays(32);
+
+    assertThat(fixture.results("snapshot.compare").isEmpty()).isNotEqualTo(isCompared);
+  }
+
+  @Test
+  void rotInACopyIsFoundAfterItsSourceHasExpired() throws Exception {
+    backup.without(StorageCapability.REPAIR_DATA);
+    configure(
+        POLICY
+            + "    retention: {daily: 2, weekly: 0, monthly: 0, minKeep: 1}\n"
+            + COPIES.replace("daily: 5", "daily: 20")
+            + "        comparison: {schedule: 0 4 * * *}\n");
+    protect();
+    passDays(2);
+    var old = copies().getFirst();
+    source.overwrite(home, new VolumeRange(0, 1 << 20));
+    passDays(4);
+    var snapshot = VolumeTags.copySourceIn(old.tags()).orElseThrow();
+    assertThat(source.contents().volume(snapshot)).isEmpty();
+
+    backup.corruptShared(old.uuid(), 0);
+    passDays(1);
+
+    assertThat(VolumeDamage.rangesOf(backup.contents().volume(old.uuid()).orElseThrow()))
+        .containsExactly(new VolumeRange(0, 64 << 10));
+    assertThat(VolumeDamage.rangesOf(copies().getLast())).isEmpty();
+  }
+
+  private void passDays(int days) throws Exception {
+    for (int day = 0; day < days; day++) {
+      nextDay();
+      copy();
+    }
   }
 }

@@ -29,6 +29,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReplicatedSpace;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -204,6 +205,47 @@ class SnapshotSchedulerTest {
         .containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(fixture.records("snapshot.release").getFirst().entry().reason())
         .contains("warning: wanted was renamed or made writable");
+  }
+
+  @Test
+  void aSnapshotThatWasWrittenAndIsReadOnlyAgainIsReleased() throws Exception {
+    var protection = protection();
+    runNightly(protection, nightly(), 3);
+    var written = snapshots().getFirst().uuid();
+    system.overwrite(written, new VolumeRange(0, 64 << 10));
+
+    for (var day = 4; day <= 9; day++) {
+      at("2026-03-0%dT01:00:00Z".formatted(day));
+      protection.round(nightly());
+    }
+
+    assertThat(snapshots())
+        .filteredOn(snapshot -> !VolumeTags.hasPolicy(snapshot.tags()))
+        .extracting(Volume::uuid)
+        .containsExactly(written);
+    assertThat(fixture.results("snapshot.release")).containsExactly(AuditResult.DONE);
+  }
+
+  @Test
+  void aSnapshotThatCannotBeCheckedForWritesIsDeletedOnlyToFreeSpace() throws Exception {
+    var unreadable =
+        new ForwardingStorageSystem(system) {
+          @Override
+          public boolean wasWritten(String snapshot) throws StorageException {
+            throw new StorageException.CommandFailed("thin_dump is missing");
+          }
+        };
+    var protection = protection(AgentFixture.host(unreadable));
+    runNightly(protection, nightly(), 9);
+    assertThat(snapshots()).hasSize(8).noneMatch(it -> VolumeTags.isInTrash(it.tags()));
+
+    system.write(home, 5 * GIB);
+    at("2026-03-10T01:00:00Z");
+    protection.round(
+        policies(
+            "- {id: nightly, volumes: [{name: home}], schedule: 0 1 * * *, minimumFree: {amount: 99%, action: delete-oldest}, retention: {minKeep: 1}}"));
+
+    assertThat(names()).containsExactly("home-nightly-20260309T010000Z");
   }
 
   @Test

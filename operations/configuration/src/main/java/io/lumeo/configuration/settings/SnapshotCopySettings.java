@@ -20,14 +20,14 @@ import java.util.function.Predicate;
 /// @param id the derived policy id that owns them at the destination: `databases.on.backup`
 /// @param pool the destination thin pool, `vg0/thin`; empty if the host has only one
 /// @param retention the retention at the destination; snapshots that it would not keep are not sent
-/// @param comparison the schedule of full comparisons with the source snapshots
+/// @param comparison empty if none is configured; see [#comparisonSchedule]
 public record SnapshotCopySettings(
     String id,
     String to,
     Optional<String> pool,
     RetentionPolicy retention,
     Optional<SnapshotVerificationSettings> verification,
-    Optional<ScheduleSettings> comparison,
+    Optional<CopyComparisonSettings> comparison,
     Duration maximumAge) {
   private static final String ON = ".on.";
   private static final int MAX_ID_LENGTH = 63;
@@ -59,13 +59,26 @@ public record SnapshotCopySettings(
               "scheduled checks that snapshots are readable")
           .optional(
               "comparison",
-              ScheduleSettings.SECTION,
-              "the schedule of full data comparisons with the source snapshots")
+              CopyComparisonSettings.SECTION,
+              "full data comparisons with the source snapshots (default: monthly if the destination has no checksums of its own)")
           .withDefault(
               "maximumAge",
               ConfigScalarTypes.duration("10m", "3650d"),
               "2d",
               "raise an alert when the newest copy is older than this");
+
+  /// The schedule of full comparisons with the source snapshots; empty if there are none.
+  ///
+  /// @param lacksChecksums whether the destination would not notice damage itself
+  public Optional<ScheduleSettings> comparisonSchedule(boolean lacksChecksums) {
+    return comparison
+        .or(() ->
+            lacksChecksums
+                ? Optional.of(CopyComparisonSettings.SECTION.defaults())
+                : Optional.empty())
+        .filter(CopyComparisonSettings::enabled)
+        .map(CopyComparisonSettings::timetable);
+  }
 
   static String id(String policy, String host) {
     return policy + ON + host.toLowerCase(Locale.ROOT).replace('+', '_');
@@ -93,7 +106,7 @@ public record SnapshotCopySettings(
         RetentionConfigSection.of(
             copies.get("retention", ConfigValues.class), id, policy.get("zone", ZoneId.class)),
         copies.find("verification", SnapshotVerificationSettings.class),
-        copies.find("comparison", ScheduleSettings.class),
+        copies.find("comparison", CopyComparisonSettings.class),
         copies.get("maximumAge", Duration.class));
   }
 

@@ -140,9 +140,7 @@ record RecoveryPlan(
     return selection
         .machine()
         .map(RecoveryManifest.MachineProperties::pool)
-        .map(lost ->
-            new PoolSpec(
-                null, 0, lost.blockBytes(), lost.values().keptBy(Property.Operation.BACKUP)))
+        .map(lost -> new PoolSpec(null, 0, lost.blockBytes(), lost.restorable()))
         .orElse(PoolSpec.DEFAULT);
   }
 

@@ -110,6 +110,11 @@ public final class PoolLocationRecord {
     var _ = attempt(this::write);
   }
 
+  /// The directory of this user's records; empty if there is none, or it does not respond.
+  public Optional<Path> recordDirectory() {
+    return attempt(this::file).flatMap(file -> file).map(file -> file.resolveSibling(""));
+  }
+
   private Optional<Location> read() throws IOException {
     var file = file().filter(Files::exists);
     if (file.isEmpty()) {

@@ -9,6 +9,7 @@ import io.lumeo.http.ErrorResponse;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.NbdExportView;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -143,7 +145,8 @@ public final class PoolServerClient {
     }
   }
 
-  /// Opens a volume over NBD, as any other client: the server counts it among its users.
+  /// Opens a volume over NBD, as any other client: the server counts it among its users. Its writes
+  /// do not wait for space.
   ///
   /// @throws StorageException.Denied if the socket that the server names is another user's: the
   ///   caller may be able to open volumes there that the pool's owner cannot
@@ -155,7 +158,7 @@ public final class PoolServerClient {
                 new StorageException.Unsupported(
                     "cannot read '%s' because the server has NBD disabled; start it with --nbd unix"
                         .formatted(name)));
-    var client = NbdClient.connect(address, name);
+    var client = connect(address, name);
     try {
       var user = client.serverUser().orElse(owner);
       if (!user.equals(owner)) {
@@ -168,6 +171,14 @@ public final class PoolServerClient {
     } catch (IOException e) {
       client.close();
       throw e;
+    }
+  }
+
+  private static NbdClient connect(SocketAddress address, String name) throws IOException {
+    try {
+      return NbdClient.connect(address, PoolHandle.COMMAND_EXPORT_PREFIX + name);
+    } catch (StorageException.NotFound _) {
+      return NbdClient.connect(address, name); // a server up to 0.4.0 does not know the prefix
     }
   }
 

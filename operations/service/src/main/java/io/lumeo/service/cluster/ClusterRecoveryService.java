@@ -16,11 +16,15 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -94,7 +98,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Makes a volume usable without the extents that have no replica, after confirmation.
   ///
-  /// @param discard whether those extents read as zeroes instead of failing
+  /// @param discard whether those extents read as zeroes instead of failing, which marks the volume
+  ///   as salvaged
   public SalvageResult salvage(StorageAddress volume, boolean discard) throws IOException {
     var uuid = cluster.uuidOf(volume.path());
     var lost = cluster.administration().unreadable(uuid);
@@ -122,6 +127,15 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
         "volumes/" + uuid,
         description,
         () -> cluster.administration().salvage(uuid, lost, discard));
+    if (discard) {
+      var mark =
+          new Change.SetTags(uuid, new TreeSet<>(List.of(VolumeTags.SALVAGED)), new TreeSet<>());
+      var context = cluster.context();
+      var target = cluster.target().orElse(null);
+      context
+          .changes(target == null ? Optional.empty() : target.configured().configuration())
+          .change(cluster.system(), context.author(), mark);
+    }
     return new SalvageResult(lost, description);
   }
 

@@ -5,6 +5,7 @@ import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
@@ -40,7 +41,7 @@ public record ProcessEnvironment(
                 : EnvironmentVariables.real().get(name);
     return new ProcessEnvironment(
         environment,
-        Configuration.DEFAULT_FILE,
+        ConfigurationDirectory.DEFAULT_FILE,
         Path.of("/var/lib/lumeo"),
         HostConnector.real(SshCommandRunner.defaultRuntimeDirectory(environment)),
         TimeSource.system(),

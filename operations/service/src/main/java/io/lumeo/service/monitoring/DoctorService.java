@@ -243,7 +243,7 @@ public record DoctorService(ServiceContext context) {
     return problems.result().problems();
   }
 
-  /// Reads the header of each volume that could take plaintext. No inventory has it.
+  /// Reads the header of each volume that could take plaintext. Not every driver does.
   private List<Problem> volumesWithoutKey(StorageSystem system, Inventory inventory) {
     var problems = new ProblemCollector(inventory);
     for (var volume : inventory.volumes()) {

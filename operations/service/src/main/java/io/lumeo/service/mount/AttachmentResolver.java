@@ -20,6 +20,7 @@ import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -85,9 +86,13 @@ record AttachmentResolver(LocalServiceContext context) {
             ? gateway.get().inspect(volume.uuid())
             : state(withUsage(system, volume));
     boolean isReadOnly = readOnly || state.readOnly();
+    if (found.isPoolFull() && !isReadOnly) {
+      context.warn(
+          "the pool of '%s' is full, so this may wait until you extend it or free space"
+              .formatted(volume.name()));
+    }
     VolumeSource source;
     if (gateway.isPresent()) {
-
       source = VolumeSource.nbd(gateway.get().socket().toString(), volume.uuid(), isReadOnly);
     } else if (directory.isPresent()) {
       source = VolumeSource.nbd(serverSocket(directory.get()), volume.uuid(), isReadOnly);
@@ -351,7 +356,7 @@ record AttachmentResolver(LocalServiceContext context) {
   }
 
   /// A volume and, if it is a snapshot, its `VOLUME@SNAPSHOT`.
-  private record NamedVolume(Volume volume, @Nullable String snapshot) {}
+  private record NamedVolume(Volume volume, @Nullable String snapshot, boolean isPoolFull) {}
 
   private NamedVolume find(String system, StorageAddress address) throws IOException {
     return context.read(
@@ -361,7 +366,12 @@ record AttachmentResolver(LocalServiceContext context) {
           var volume = names.volumeOrSnapshot(address.path());
           return new NamedVolume(
               volume,
-              names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
+              names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null),
+              names
+                  .inventory()
+                  .pool(volume.pool())
+                  .filter(pool -> pool.health().state() == HealthStatus.State.OUT_OF_SPACE)
+                  .isPresent());
         });
   }
 }

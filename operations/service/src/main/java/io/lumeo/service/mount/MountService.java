@@ -480,7 +480,7 @@ public record MountService(
         decrypts
             ? !DeviceAttacher.SYSTEM.withHeader(target.attachment(), LuksHeaderEditor::isBlank)
             : target.written();
-    var signature = decrypts && !written ? Optional.<String>empty() : FILE_SYSTEMS.probe(device);
+    var signature = decrypts && !written ? Optional.<String>empty() : probe(name, device);
     if (signature.isPresent()) {
       return requireMountable(name, signature.get(), wanted);
     }
@@ -489,20 +489,39 @@ public record MountService(
           "'%s' has no file system and is read-only; create the file system on a writable volume"
               .formatted(name));
     }
+    var repair =
+        RemedyAction.ATTACH_VOLUME
+            .of(name)
+            .withInstruction(
+                "get a device with '{command}', and repair its file system with fsck or, if the data is not needed, run mkfs");
     if (wanted == null) {
-      throw new StorageException.InvalidArgument(
-          "'%s' has no file system; create one with --fs ext4 or --fs xfs".formatted(name));
+      throw written
+          ? new StorageException.InvalidArgument(
+              "'%s' has no file system, but other data".formatted(name), repair)
+          : new StorageException.InvalidArgument(
+              "'%s' has no file system; create one with --fs ext4 or --fs xfs".formatted(name));
     }
     if (written) {
       throw new StorageException.AlreadyExists(
-          "'%s' contains unrecognized data and will not be formatted".formatted(name),
-          RemedyAction.ATTACH_VOLUME
-              .of(name)
-              .withInstruction(
-                  "if the data is not needed, get a device with '{command}' and run mkfs on it"));
+          "'%s' contains unrecognized data and will not be formatted".formatted(name), repair);
     }
     FILE_SYSTEMS.format(device, wanted, decrypts);
     return wanted.typeName();
+  }
+
+  private static Optional<String> probe(String name, Path device) throws IOException {
+    try {
+      return FILE_SYSTEMS.probe(device);
+    } catch (StorageException explained) {
+      throw explained;
+    } catch (IOException unreadable) {
+      throw new StorageException.Damaged(
+          "'%s' may be damaged: %s".formatted(name, unreadable.getMessage()),
+          unreadable,
+          RemedyAction.SCRUB_POOL
+              .of()
+              .withInstruction("'{command}' shows what is, and how to repair it"));
+    }
   }
 
   private static String requireMountable(String name, String found, @Nullable FileSystemType wanted)

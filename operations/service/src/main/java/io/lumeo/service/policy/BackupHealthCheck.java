@@ -84,7 +84,10 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
         checks.put(
             at,
             start(() ->
-                destinations.check(settings).map(text -> at.problem(at.failure, text)).stream()
+                destinations
+                    .check(settings, inventory)
+                    .map(text -> at.problem(at.failure, text))
+                    .stream()
                     .toList()));
       }
     }

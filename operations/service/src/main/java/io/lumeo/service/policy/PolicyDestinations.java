@@ -14,6 +14,7 @@ import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,12 +28,12 @@ record PolicyDestinations(
   ///
   /// @return a warning if another installation has copies there
   /// @throws StorageException if it is inaccessible, or that of this installation's original
-  Optional<String> check(SnapshotCopySettings settings) throws IOException {
+  Optional<String> check(SnapshotCopySettings settings, Inventory source) throws IOException {
     var there = target(settings).orElse(null);
     if (there == null) {
       return Optional.empty();
     }
-    catalog().read().checkWritable(there.address());
+    there.checkWritable(catalog(), policy.id(), settings, source);
     return unownedCopies(settings, there).warning(configuration.commandOptions());
   }
 
@@ -92,6 +93,7 @@ record PolicyDestinations(
         }
         if (!context.dryRun()) {
           catalog().takeOver(there.address());
+          there.claim(catalog());
         }
       }
       results.add(new PolicyRunService.Adoption(settings.to(), count));

@@ -96,7 +96,7 @@ public record PolicyRunService(ServiceContext context) {
     for (var copies : policy.settings().copies()) {
       try {
         new PolicyDestinations(context, run.configuration(), policy)
-            .check(copies)
+            .check(copies, before)
             .ifPresent(context::warn);
       } catch (StorageException failure) {
         results.add(

@@ -85,7 +85,7 @@ public record ResolvedSnapshot(
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
   }
 
-  /// Warns if a snapshot is a diverged or salvaged copy, or its freeze has failed.
+  /// Warns if a snapshot is a diverged copy, has salvaged data, or its freeze has failed.
   public static void warnIfUnreliable(
       ServiceContext context, VolumeNameResolver names, Volume found) {
     if (found.tags().contains(VolumeTags.DIVERGED)) {

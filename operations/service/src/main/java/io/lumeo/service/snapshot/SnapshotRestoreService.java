@@ -30,6 +30,7 @@ public record SnapshotRestoreService(ServiceContext context) {
   public SnapshotOperationResults toNewVolume(StorageAddress address, String name)
       throws IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    new CopyIntegrityCheck(context).check(address.system(), found.inventory(), found.snapshot());
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(
           found

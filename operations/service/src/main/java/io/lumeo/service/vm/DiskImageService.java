@@ -19,6 +19,8 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.snapshot.CopyIntegrityCheck;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.volume.StagingCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
@@ -111,8 +113,10 @@ public record DiskImageService(LocalServiceContext context) {
             handle,
             InventoryScope.existing(clone),
             _ -> ChangeSet.of(clone).withSummary(summary));
+      } catch (StorageException.Unavailable lost) {
+        throw connectionLost("import", name, lost);
       } finally {
-        staging.delete(system, copy);
+        staging.delete(system, copy, StagingCopies.nameFor(name));
       }
     }
   }
@@ -138,6 +142,8 @@ public record DiskImageService(LocalServiceContext context) {
     var names = handle.resolverFactory().apply(system.basicInventory());
     var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
     VolumeDamage.checkIntact(Message.of("export"), address.path(), volume);
+    ResolvedSnapshot.warnIfUnreliable(context, names, volume);
+    new CopyIntegrityCheck(context).check(address.system(), names.inventory(), volume);
     var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
     // Another user may own the directory, so the file is never opened by name.
     try (var directory = TrustedDirectory.openParentOf(file);
@@ -147,10 +153,12 @@ public record DiskImageService(LocalServiceContext context) {
         var progress = context.progress(ProgressActivity.TRANSFER)) {
       var partial = pinned.path();
       var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
+      var snapshotName = "export-%08x".formatted(context.random().nextInt());
       var snapshot =
           volume.isSnapshot()
               ? volume.uuid()
-              : createSnapshot(run.applier(), system, names.inventory(), volume.uuid());
+              : createSnapshot(
+                  run.applier(), system, names.inventory(), volume.uuid(), snapshotName);
       Function<String, List<String>> convert =
           source ->
               List.of(
@@ -174,13 +182,26 @@ public record DiskImageService(LocalServiceContext context) {
         directory.flush();
         return new ExportedImage(file.toString(), actualFormat, volume.sizeBytes(), dataBytes);
       } catch (StorageException.CommandFailed | StorageException.Unavailable failure) {
-        throw SnapshotDamage.explain(system, volume, failure);
+        var explained = SnapshotDamage.explain(system, volume, failure);
+        throw explained instanceof StorageException.Unavailable lost
+            ? connectionLost("export", address.path(), lost)
+            : explained;
       } finally {
         if (!volume.isSnapshot()) {
-          new StagingCopies(context, run.applier()).delete(system, snapshot);
+          new StagingCopies(context, run.applier())
+              .delete(system, snapshot, address.path() + "@" + snapshotName);
         }
       }
     }
+  }
+
+  /// The cause names the temporary snapshot and its NBD export, which mean nothing to the user.
+  private static StorageException connectionLost(
+      String verb, String volume, StorageException.Unavailable cause) {
+    return new StorageException.Unavailable(
+        "could not %1$s '%2$s': the connection to its server was lost; check that the server is running, then %1$s again"
+            .formatted(verb, volume),
+        cause);
   }
 
   /// `qemu-img` writes what it reads to the page cache, so its reads wait for the file's writeback.
@@ -220,9 +241,12 @@ public record DiskImageService(LocalServiceContext context) {
   ///
   /// @param before tells it apart from the existing objects that the outcome also lists
   String createSnapshot(
-      SnapshotCopier.ChangeApplier changes, StorageSystem system, Inventory before, String volume)
+      SnapshotCopier.ChangeApplier changes,
+      StorageSystem system,
+      Inventory before,
+      String volume,
+      String name)
       throws StorageException {
-    var name = "export-%08x".formatted(context.random().nextInt());
     var change = new Change.CreateSnapshot(volume, name, null, false, true, new TreeSet<>());
     return changes.applyOrThrow(system, change).volumes().stream()
         .filter(uuid -> before.volume(uuid).isEmpty() && before.pool(uuid).isEmpty())

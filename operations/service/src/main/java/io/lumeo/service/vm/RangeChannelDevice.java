@@ -12,6 +12,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /// A whole volume of any system as a device, for an NBD client. It is durable only once its channel
@@ -20,9 +24,11 @@ public final class RangeChannelDevice implements BlockDevice {
   private final VolumeRangeChannel channel;
   private final List<VolumeRange> data;
   private final TransferListener listener;
-  private @Nullable StorageException failure;
+  private final long sizeBytes;
+  private final ReadWriteLock channelLock = new ReentrantReadWriteLock();
+  private final AtomicReference<@Nullable StorageException> failure = new AtomicReference<>();
 
-  /// Is told of each read and write before it starts.
+  /// Is told of each read and write before it starts, one at a time.
   public interface TransferListener {
     /// Admits a transfer.
     ///
@@ -36,25 +42,28 @@ public final class RangeChannelDevice implements BlockDevice {
     this.channel = channel;
     this.data = data;
     this.listener = listener;
+    this.sizeBytes = channel.sizeBytes();
   }
 
   /// Throws the first error, of which the client learns only a number.
   ///
   /// @throws StorageException if a read or write has failed
-  public synchronized void rethrowFailure() throws StorageException {
-    if (failure != null) {
-      throw failure;
+  public void rethrowFailure() throws StorageException {
+    var first = failure.get();
+    if (first != null) {
+      throw first;
     }
   }
 
   @Override
-  public synchronized long sizeBytes() {
-    return channel.sizeBytes();
+  public long sizeBytes() {
+    return sizeBytes;
   }
 
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     transfer(
+        channel.allowsConcurrentReads() ? channelLock.readLock() : channelLock.writeLock(),
         offset,
         target,
         (at, piece) ->
@@ -63,7 +72,11 @@ public final class RangeChannelDevice implements BlockDevice {
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    transfer(offset, source, (at, piece) -> channel.write(at, piece.asByteBuffer()));
+    transfer(
+        channelLock.writeLock(),
+        offset,
+        source,
+        (at, piece) -> channel.write(at, piece.asByteBuffer()));
   }
 
   @Override
@@ -102,19 +115,26 @@ public final class RangeChannelDevice implements BlockDevice {
     void run(long offset, MemorySegment piece) throws StorageException;
   }
 
-  private synchronized void transfer(long offset, MemorySegment bytes, PieceTransfer transfer)
+  private void transfer(Lock lock, long offset, MemorySegment bytes, PieceTransfer transfer)
       throws IOException {
+    lock.lock();
     try {
-      rethrowFailure();
       for (long done = 0; done < bytes.byteSize(); done += VolumeRangeChannel.MAX_IO_BYTES) {
         long length = Math.min(VolumeRangeChannel.MAX_IO_BYTES, bytes.byteSize() - done);
-        listener.onTransfer(new VolumeRange(offset + done, length));
+        admit(new VolumeRange(offset + done, length));
         transfer.run(offset + done, bytes.asSlice(done, length));
       }
     } catch (StorageException e) {
-      failure = e;
+      failure.compareAndSet(null, e);
       // The caller reports the failure; the NBD server would also log an I/O error.
       throw new StorageException.InvalidArgument(e.getMessage());
+    } finally {
+      lock.unlock();
     }
+  }
+
+  private synchronized void admit(VolumeRange range) throws StorageException {
+    rethrowFailure();
+    listener.onTransfer(range);
   }
 }

@@ -73,7 +73,7 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
         var clone = new Change.CreateClone(copy, wanted.name(), true, tags, settings, null);
         return ChangeRunner.finish(context, handle, ChangeSet.of(clone).withSummary(summary()));
       } finally {
-        staging.delete(system, copy);
+        staging.delete(system, copy, StagingCopies.nameFor(wanted.name()));
         context.refresh(handle.host().name());
       }
     }

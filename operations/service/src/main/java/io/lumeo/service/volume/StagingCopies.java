@@ -31,7 +31,7 @@ public record StagingCopies(ServiceContext context, SnapshotCopier.ChangeApplier
     var begin =
         new Change.BeginCopy(
             pool,
-            target.freeName("import-" + name),
+            target.freeName(nameFor(name)),
             sizeBytes,
             null,
             source,
@@ -41,14 +41,21 @@ public record StagingCopies(ServiceContext context, SnapshotCopier.ChangeApplier
     return changes.applyOrThrow(system, begin).volumes().getFirst();
   }
 
+  /// The name of the copy for a new volume, unless that is taken.
+  public static String nameFor(String volume) {
+    return "import-" + volume;
+  }
+
   /// Deletes a temporary copy or snapshot, even after an interrupt. A failure is only a warning.
-  public void delete(StorageSystem system, String snapshot) {
+  ///
+  /// @param name what the system's lists call it
+  public void delete(StorageSystem system, String snapshot, String name) {
     try (var _ = DeferredInterrupt.begin()) {
       changes.applyOrThrow(system, new Change.Delete(snapshot));
     } catch (StorageException e) {
       context.warn(
           "cannot delete the temporary snapshot %s: %s; delete it later"
-              .formatted(snapshot, e.getMessage()));
+              .formatted(name, e.getMessage()));
     }
   }
 }

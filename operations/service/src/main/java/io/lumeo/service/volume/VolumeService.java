@@ -10,6 +10,7 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
+import io.lumeo.service.snapshot.CopyIntegrityCheck;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
@@ -130,6 +131,8 @@ public record VolumeService(ServiceContext context) {
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
           ResolvedSnapshot.warnIfUnreliable(context, names, source);
+          new CopyIntegrityCheck(context)
+              .check(wanted.origin().system(), names.inventory(), source);
           var change =
               new Change.CreateClone(
                   source.uuid(),

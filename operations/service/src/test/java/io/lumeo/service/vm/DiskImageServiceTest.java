@@ -28,8 +28,9 @@ class DiskImageServiceTest extends ServiceFixture {
                 (_, change) -> system.apply(system.plan(change), ProgressMonitor.none()),
                 unlistable,
                 before.inventory(),
-                before.volume("db").uuid());
+                before.volume("db").uuid(),
+                "export-1");
 
-    assertThat(names("a").inventory().volume(snapshot).orElseThrow().name()).startsWith("export-");
+    assertThat(names("a").inventory().volume(snapshot).orElseThrow().name()).isEqualTo("export-1");
   }
 }

@@ -233,7 +233,7 @@ class DamagedNodesIT {
         for (var replica : slot.current()) {
           try {
             var data = cluster.admin().call(replica.address(), read, TestTimeouts.HANG);
-            assertThat(data.bytes().toArray(ValueLayout.JAVA_BYTE))
+            assertThat(data.bytes().moveToHeap().toArray(ValueLayout.JAVA_BYTE))
                 .as("extent %d on %s", slot.pid(), replica.node())
                 .isEqualTo(volume.getValue().get(slot.index()));
           } catch (ClusterException _) {

@@ -317,7 +317,8 @@ class FaultRoundsIT {
                 offset,
                 RegisterClients.BLOCK_BYTES);
         var data = cluster.admin().call(replica.address(), read, Duration.ofSeconds(2));
-        clients.readBetween(before, after, block, RegisterClients.value(block, data.bytes()));
+        clients.readBetween(
+            before, after, block, RegisterClients.value(block, data.bytes().moveToHeap()));
       }
     }
   }

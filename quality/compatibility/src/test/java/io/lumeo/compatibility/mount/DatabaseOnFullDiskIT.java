@@ -42,7 +42,7 @@ class DatabaseOnFullDiskIT {
       mkfs.$DISK -q /run/image
       mkdir disk
       mount -o loop /run/image disk
-      up --volume-size 1G --no-space-timeout 0
+      up --volume-size 1G
       lumeo volume mount vol0 /run/v --fs $VOLUME
       install -d -o postgres $PGDATA
       pg initdb --no-sync --data-checksums --locale=C

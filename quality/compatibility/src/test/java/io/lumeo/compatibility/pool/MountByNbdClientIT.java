@@ -25,19 +25,27 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("service")
 class MountByNbdClientIT {
   /// Stops the server under more writes than the kernel's queue and the socket hold. `$load`
-  /// verifies them at its end.
+  /// verifies them at its end. The queue cannot fill while fio waits for the file system's
+  /// metadata, so the server then continues and is stopped again.
   private static final String FILL_QUEUE =
       """
       job='--name=full --thread --directory=/mnt/vol0 --size=32M --bs=32k --rw=randwrite --direct=1
         --ioengine=libaio --iodepth=256 --verify=crc32c --output=/run/full.log'
       written() { awk '{ print $7 }' /sys/block/nbd1000/stat; }
       fio $job --create_only=1; sync
-      start=$(written)
+      stop_with_full_queue() {
+        start=$(written)
+        kill -CONT "$(cat /run/up.pid)"
+        until [ "$(written)" -gt $((start + 2048)) ]; do kill -0 $load || exit 1; done
+        kill -STOP "$(cat /run/up.pid)"
+        for _ in $(seq 20); do
+          [ "$(awk '{ print $9 }' /sys/block/nbd1000/stat)" -lt 8 ] || return 0
+          sleep 0.1
+        done
+        return 1
+      }
       fio $job & load=$!
-      until [ "$(written)" -gt $((start + 2048)) ]; do kill -0 $load; done
-      kill -STOP "$(cat /run/up.pid)"
-      until [ "$(awk '{ print $9 }' /sys/block/nbd1000/stat)" -ge 8 ]; do kill -0 $load; sleep 0.1; done
-      cat /sys/block/nbd1000/inflight
+      until stop_with_full_queue; do :; done
       """;
 
   private UserModeLinuxGuest guest;

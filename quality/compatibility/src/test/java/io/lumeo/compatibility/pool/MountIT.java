@@ -11,6 +11,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -168,6 +169,32 @@ class MountIT {
                 + " writable volume\n");
 
     assertThat(leftOnTheMachine()).isEmpty();
+  }
+
+  @Test
+  void aDamagedStartLeadsToTheScrubAndThenToFsck() throws Exception {
+    var directory = scratch.resolve("pool");
+    try (var own = LumeoUpProcess.in(directory)) {
+      own.run("volume", "create", "d", "64M").expectSuccess();
+      ExternalTool.named("qemu-io")
+          .run(
+              "-f",
+              "raw",
+              "-c",
+              "write -P 1 0 64k",
+              "nbd+unix:///d?socket=" + directory.resolve("nbd.sock"))
+          .expectSuccess();
+      try (var data = new RandomAccessFile(directory.resolve("pool.data").toFile(), "rw")) {
+        data.writeInt(0);
+      }
+
+      assertThat(own.run("volume", "mount", "d", mountPoint).stderr())
+          .contains("'d' may be damaged", "pool scrub");
+      own.run("pool", "scrub", "--accept", "--yes");
+      assertThat(own.run("volume", "mount", "d", mountPoint).stderr())
+          .contains("fsck")
+          .doesNotContain("--fs");
+    }
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
@@ -229,6 +230,36 @@ class MountedVolumeFaultsIT {
       assertThat(lumeo("volume umount v --force --yes")).contains("all its I/O fails");
       container.await(() -> container.output().contains("freed"));
     }
+  }
+
+  @Test
+  void forceDoesNotWaitForAStoppedServer() {
+    sh("echo unwritten >mnt/f");
+    server.signal("STOP");
+    try {
+      long begunNanos = System.nanoTime();
+      assertThat(lumeo("volume umount ./mnt --force --yes")).contains("disconnected");
+      assertThat(Duration.ofNanos(System.nanoTime() - begunNanos))
+          .isLessThan(Duration.ofSeconds(9));
+    } finally {
+      server.signal("CONT");
+    }
+    lumeo("volume mount v ./mnt");
+  }
+
+  @Test
+  void mountWaitsWhileAnOlderCopyIsInThePlaceOfItsPool() throws IOException {
+    sh("sync -f mnt; mkdir copy; cp -a pool/pool.* copy; echo new >mnt/f; sync -f mnt");
+    server.stop();
+    sh("cp -a copy/* pool");
+
+    assertThat(sh("lumeo up pool --nbd unix --rest 0 2>&1 || true"))
+        .contains("may lack the last writes of local@", "--force");
+
+    lumeo("volume umount ./mnt --force --yes");
+    server = server.restart();
+    lumeo("volume mount v ./mnt");
+    sh("test ! -e mnt/f");
   }
 
   /// New connections get no answer, while that of the device works.

@@ -2,8 +2,10 @@ package io.lumeo.compatibility.vm;
 
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.compatibility.HostShell;
+import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
@@ -15,8 +17,10 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -59,6 +63,38 @@ class DiskImagesIT {
 
     assertFails("already exists", "volume", "export", "disk", copy);
     assertFails("already exists", "volume", "import", "disk", image);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"import", "export"})
+  void killedServerIsReportedWithTheNameOfTheVolume(String verb) throws Exception {
+    var image = create("disk.raw", "raw", "512M", "-P 1 0 512M");
+    lumeo("pool", "extend", "--data", "1G").expectSuccess();
+    if (verb.equals("export")) {
+      lumeo("volume", "import", "disk", image).expectSuccess();
+      Files.delete(image);
+    }
+    try (var server = LumeoUpProcess.in(directory.resolve("pool"));
+        var commands = Executors.newSingleThreadExecutor()) {
+      var transfer = commands.submit(() -> server.run("volume", verb, "disk", image));
+      // The command has connected by the time it starts the conversion.
+      await().pollInterval(Duration.ofMillis(5)).until(() -> transfer.isDone() || isConverting());
+
+      server.kill();
+
+      assertThat(transfer.get().stderr())
+          .contains("could not %s 'disk'".formatted(verb), "then %s again".formatted(verb))
+          .doesNotContain(verb + "-", "NBD");
+    }
+  }
+
+  /// Other tests run `qemu-img` at the same time, and its arguments do not name the directory.
+  private boolean isConverting() {
+    return ProcessHandle.current()
+        .descendants()
+        .filter(child -> child.info().commandLine().orElse("").contains("qemu-img convert"))
+        .map(child -> ExternalTool.named("ls").run("-l", "/proc/" + child.pid() + "/fd"))
+        .anyMatch(openFiles -> openFiles.stdout().contains(directory.getFileName() + "/"));
   }
 
   @Test

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The holders of a pool's volume, with QEMU's NBD client as the guest. `HolderModelTest` has the
@@ -198,6 +199,41 @@ class VolumeHoldersIT {
       server = server.restart();
       assertThat(read.get()).contains("read 4096");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"vol0, false", "vol0, true", "reconnect/vol0, true"})
+  void guestWaitsWhileAnOlderCopyIsInThePlaceOfItsPool(String export, boolean isKilled)
+      throws Exception {
+    var pool = directory.resolve("pool");
+    var copy = directory.resolve("copy");
+    try (var guest = new Guest(export)) {
+      assertThat(guest.run("write -f -P 1 0 4k")).contains("wrote");
+      ExternalTool.named("cp").run("-a", pool, copy).expectSuccess();
+      assertThat(guest.write(2)).isTrue();
+      if (isKilled) {
+        server.kill();
+      } else {
+        server.stop();
+      }
+      swap(pool, copy);
+
+      var read =
+          CompletableFuture.supplyAsync(
+              () -> guest.run("read -P 2 0 4k"), Thread::startVirtualThread);
+      var refused = LumeoUpProcess.brief().run("up", pool, "--nbd", "unix", "--rest", "0");
+      assertThat(refused.stderr())
+          .contains("may lack the last writes of", String.valueOf(guest.process.pid()));
+      assertThat(read).isNotDone();
+
+      swap(pool, copy);
+      server = server.restart();
+      assertThat(read.get()).contains("read 4096");
+    }
+
+    server.kill();
+    swap(pool, copy);
+    server = server.restart();
   }
 
   @Test

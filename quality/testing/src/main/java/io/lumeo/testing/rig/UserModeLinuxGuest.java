@@ -172,9 +172,11 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   }
 
   /// Boots Debian 12's kernel, which differs in some behavior and runs programs at a third of the
-  /// speed.
+  /// speed. It needs `quality/rig/xstate.c` on some processors.
   public static UserModeLinuxGuest bootDebian12(List<Path> disks) {
-    return boot(kernelDirectory("kernel-debian12"), disks, List.of());
+    var kernel = kernelDirectory("kernel-debian12");
+    var preload = List.of("env", "LD_PRELOAD=" + ThinTools.directory().resolve("xstate.so"));
+    return boot(preload, kernel, disks, List.of(), shellInit(kernel));
   }
 
   /// Boots the system on the first disk, a copy of the one from `fetch-tools debian`, and returns
@@ -537,11 +539,15 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   private ExternalTool.Result execute(List<String> command, Duration timeout) {
     try {
       var request = begin("", PATH, command, null);
-      request.await(timeout);
+      try {
+        request.await(timeout);
+      } catch (TimeoutException overdue) {
+        throw broken(
+            "%s did not end in %s, and last printed:%n%s"
+                .formatted(command, timeout, request.lastLines()));
+      }
       return new ExternalTool.Result(
           command, request.status(), request.text("stdout"), request.text("stderr"));
-    } catch (TimeoutException overdue) {
-      throw broken(command + " did not end in " + timeout);
     } catch (GuestExitedError gone) {
       throw broken(command + " did not end, and the guest is gone");
     } catch (InterruptedException interrupted) {
@@ -645,6 +651,14 @@ public final class UserModeLinuxGuest implements AutoCloseable {
 
     int status() {
       return Integer.parseInt(text("status").strip());
+    }
+
+    /// The end of both outputs, which shows how far a hanging command came.
+    String lastLines() {
+      return Stream.of("stdout", "stderr")
+          .map(file -> text(file).lines().toList())
+          .flatMap(lines -> lines.stream().skip(Math.max(0, lines.size() - 15)))
+          .collect(Collectors.joining("\n"));
     }
 
     String text(String file) {

@@ -10,8 +10,10 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -117,13 +119,18 @@ public final class BackupCrossCheck implements VerifiedSnapshotView.EarlierBacku
 
   private @Nullable Reference closestBackup() throws StorageException {
     var open = repository.open();
-    var inventory = system.basicInventory();
+    var relatives = new HashMap<String, Volume>();
+    for (var other : system.basicInventory().volumes()) {
+      if (isRelative(other) && !other.tags().contains(VolumeTags.DIVERGED)) {
+        SnapshotScrubber.sourcesOf(other).forEach(uuid -> relatives.put(uuid, other));
+      }
+    }
     var takenAt = SnapshotCopier.takenAt(snapshot);
     for (var backup :
         BackupListing.read(open).backups().stream()
             .sorted(Comparator.comparing(one -> Duration.between(one.takenAt(), takenAt).abs()))
             .toList()) {
-      var other = inventory.volume(backup.snapshotUuid()).filter(this::isRelative).orElse(null);
+      var other = relatives.get(backup.snapshotUuid());
       if (other != null
           && backup.fault().isEmpty()
           && SnapshotScrubber.isComparable(other, backup)) {

@@ -149,6 +149,11 @@ public final class BackupImage {
     return table;
   }
 
+  /// See [BlobReader#compressedBytes].
+  int compressedBytes(int slot) throws StorageException {
+    return blobs.compressedBytes(table.get(slot));
+  }
+
   /// Downloads and verifies a slot.
   byte[] read(int slot) throws StorageException {
     var damage = backup.damage();

@@ -1,5 +1,7 @@
 package io.lumeo.copies.backup;
 
+import static io.lumeo.storage.property.PropertyTable.NO_SPACE_TIMEOUT;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -13,6 +15,7 @@ import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.storage.property.PropertyValues;
@@ -99,8 +102,29 @@ public record RecoveryManifest(
       long usedBytes, @Nullable PoolProperties pool, boolean isCopy, List<String> omitted) {}
 
   /// The settings of a Lumeo pool.
+  ///
+  /// @param isTimeoutChosen null in backups up to 0.4.0, which have the default timeout of that
+  ///   time like a chosen one
   public record PoolProperties(
-      long blockBytes, @JsonFields(PropertyForms.OfPool.class) PropertyValues values) {}
+      long blockBytes,
+      @JsonFields(PropertyForms.OfPool.class) PropertyValues values,
+      @OmitIfNull @Nullable Boolean isTimeoutChosen) {
+    private static final long FORMER_DEFAULT_TIMEOUT_SECONDS = 60;
+
+    /// Describes a pool as it is now.
+    public static PoolProperties of(long blockBytes, PropertyValues values) {
+      return new PoolProperties(blockBytes, values, !values.isDefault(NO_SPACE_TIMEOUT));
+    }
+
+    /// The values for the pool that replaces it.
+    public PropertyValues restorable() {
+      boolean isFormerDefault =
+          isTimeoutChosen == null && values.get(NO_SPACE_TIMEOUT) == FORMER_DEFAULT_TIMEOUT_SECONDS;
+      return values
+          .keptBy(Property.Operation.BACKUP)
+          .filter(property -> !(isFormerDefault && property.equals(NO_SPACE_TIMEOUT)));
+    }
+  }
 
   /// A line of fstab.
   public record PersistentMount(String mountPoint, List<String> options) {}

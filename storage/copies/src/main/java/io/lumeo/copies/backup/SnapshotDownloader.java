@@ -28,7 +28,6 @@ import io.lumeo.storage.plan.Change;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -50,13 +49,8 @@ import org.jspecify.annotations.Nullable;
 /// attempt, and downloads only the slots whose checksums differ. The result is an incomplete copy
 /// until it has been read back and verified.
 public final class SnapshotDownloader {
-  /// The unit in which zeroes are left as holes.
-  private static final int BLOCK_BYTES = 64 << 10;
-
   /// Bounds the data that is being downloaded.
   private static final int IN_FLIGHT_BYTES = 32 << 20;
-
-  private static final byte[] ZEROES = new byte[BLOCK_BYTES];
 
   private final BackupImage image;
   private final VolumeBackup backup;
@@ -197,7 +191,11 @@ public final class SnapshotDownloader {
             ? differingSlots(base.get().uuid(), base.get().sizeBytes())
             : image.table().dataSlots();
     if (sharedBase.isEmpty()) {
-      targetSpace.check(layout.rangesOf(withData(slots)));
+      checkSpace(
+          slots,
+          base.isPresent()
+              ? Optional.of(contentOf(base.get().uuid(), base.get().sizeBytes()))
+              : Optional.empty());
     }
     var tags =
         sectorSizes()
@@ -281,7 +279,7 @@ public final class SnapshotDownloader {
       throws StorageException {
     backup.checkExact();
     var slots = image.table().dataSlots();
-    targetSpace.check(layout.rangesOf(slots));
+    checkSpace(slots, Optional.empty());
     // Without the source's UUIDs, no copy or policy takes it for one of the volume's snapshots.
     var unrelated = UUID.nameUUIDFromBytes((tag + backup.id()).getBytes(UTF_8)).toString();
     var copy =
@@ -307,6 +305,12 @@ public final class SnapshotDownloader {
   /// The sector sizes of the backup and of the target pool.
   public SectorSizes sectorSizes() throws StorageException {
     return new SectorSizes(image.sectorBytes(), target.data().sectorBytes(pool.uuid()));
+  }
+
+  private void checkSpace(BitSet slots, Optional<RestoreSpaceChecker.Base> base)
+      throws StorageException {
+    new RestoreSpaceChecker(image, this::downloadSlot, targetSpace, progress)
+        .check(withData(slots), base);
   }
 
   private interface Cleanup extends AutoCloseable {
@@ -376,14 +380,15 @@ public final class SnapshotDownloader {
       throws StorageException {
     extend(partial.uuid(), partial.sizeBytes(), applier);
     var dataSlots = image.table().dataSlots();
-    var slots =
-        differingSlots(
-            ranges -> target.data().open(partial.uuid(), ranges, true), layout.rangesOf(dataSlots));
-
+    SlotReader.RangeOpener content = ranges -> target.data().open(partial.uuid(), ranges, true);
+    var slots = differingSlots(content, layout.rangesOf(dataSlots));
     if (VolumeTags.copyBaseIn(partial.tags()).isPresent()) {
       dataSlots.flip(0, layout.slots());
       slots.or(dataSlots);
     }
+    checkSpace(
+        slots,
+        Optional.of(new RestoreSpaceChecker.Base(content, layout.rangesOf(withData(slots)))));
     return fetch(partial.uuid(), slots, true);
   }
 
@@ -420,17 +425,9 @@ public final class SnapshotDownloader {
 
   /// Compares a read-only snapshot with the backup.
   private BitSet differingSlots(String snapshot, long sizeBytes) throws StorageException {
-    var mapped =
-        target
-            .data()
-            .delta(snapshot, null)
-            .alignedToSectors(Math.min(sizeBytes, layout.sizeBytes()))
-            .written();
-    var slots = layout.slotsOf(damaged.getOrDefault(snapshot, List.of()));
-    slots.or(
-        differingSlots(
-            ranges -> target.data().open(snapshot, ranges, false),
-            VolumeRange.subtract(mapped, layout.rangesOf(slots))));
+    var content = contentOf(snapshot, sizeBytes);
+    var slots = damagedSlots(snapshot);
+    slots.or(differingSlots(content.volume(), content.mapped()));
     return slots;
   }
 
@@ -453,6 +450,24 @@ public final class SnapshotDownloader {
       hashes.awaitAll();
     }
     return differing;
+  }
+
+  /// The content of a read-only snapshot, without the slots that have damage.
+  private RestoreSpaceChecker.Base contentOf(String snapshot, long sizeBytes)
+      throws StorageException {
+    var mapped =
+        target
+            .data()
+            .delta(snapshot, null)
+            .alignedToSectors(Math.min(sizeBytes, layout.sizeBytes()))
+            .written();
+    return new RestoreSpaceChecker.Base(
+        ranges -> target.data().open(snapshot, ranges, false),
+        VolumeRange.subtract(mapped, layout.rangesOf(damagedSlots(snapshot))));
+  }
+
+  private BitSet damagedSlots(String snapshot) {
+    return layout.slotsOf(damaged.getOrDefault(snapshot, List.of()));
   }
 
   private BitSet withData(BitSet slots) {
@@ -501,10 +516,10 @@ public final class SnapshotDownloader {
     try {
       targetSpace.checkNow(batch);
     } catch (StorageException.OutOfSpace full) {
-      if (sharedBase.isEmpty() || slots.length == 1) {
+      if (slots.length == 1) {
         throw full;
       }
-      // Most blocks of these slots may stay shared.
+      // Most blocks of these slots may be zeroes, or stay shared.
       var first = List.of(new VolumeRange(0, layout.offset(slots[slots.length / 2])));
       fetchBatch(copy, VolumeRange.intersect(batch, first), hasContent, onSlot);
       fetchBatch(copy, VolumeRange.subtract(batch, first), hasContent, onSlot);
@@ -578,22 +593,15 @@ public final class SnapshotDownloader {
   private static List<VolumeRange> writeChanges(
       VolumeRangeChannel channel, long position, byte @Nullable [] present, byte[] content)
       throws StorageException {
-    var written = new ArrayList<VolumeRange>();
-    var emptied = new ArrayList<VolumeRange>();
-    for (int at = 0; at < content.length; at += BLOCK_BYTES) {
-      int end = Math.min(content.length, at + BLOCK_BYTES);
-      boolean isZero = Arrays.equals(content, at, end, ZEROES, 0, end - at);
-      if (present == null ? !isZero : !Arrays.equals(content, at, end, present, at, end)) {
-        (isZero ? emptied : written).add(new VolumeRange(at, end - at));
-      }
-    }
+    var changes = RestoreSpaceChecker.SlotChanges.between(present, content);
     for (var run :
         DataChecksums.units(
-            VolumeRange.normalize(written, content.length), VolumeRangeChannel.MAX_IO_BYTES)) {
+            VolumeRange.normalize(changes.written(), content.length),
+            VolumeRangeChannel.MAX_IO_BYTES)) {
       channel.write(
           position + run.offset(),
           ByteBuffer.wrap(content).slice((int) run.offset(), (int) run.lengthBytes()));
     }
-    return emptied;
+    return changes.emptied();
   }
 }

@@ -233,12 +233,15 @@ final class SnapshotScrubber {
     return ThrottledRead.run(limiter, progress, VolumeRange.totalBytes(ranges), read);
   }
 
-  /// The slots that a write or a discard may have changed. A restore writes its snapshot, so there
-  /// the mappings cannot tell, but it has verified the result.
+  /// The slots that a write or a discard may have changed. A restore or a copy writes its snapshot,
+  /// so there the mappings cannot tell, but it has verified the result.
   private BitSet possiblyWritten(Volume snapshot, BackupImage image) throws StorageException {
     var layout = image.layout();
+    boolean isCopy =
+        snapshot.tags().contains(VolumeTags.copy(image.backup().snapshotUuid()))
+            && !snapshot.tags().contains(VolumeTags.DIVERGED);
     if (snapshot.readOnly()
-        && snapshot.tags().contains(VolumeTags.content(image.backup().tree()))) {
+        && (isCopy || snapshot.tags().contains(VolumeTags.content(image.backup().tree())))) {
       return new BitSet();
     }
     return layout.slotsOf(possiblyWritten(system, snapshot.uuid(), image));

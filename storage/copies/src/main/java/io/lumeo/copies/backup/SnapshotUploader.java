@@ -5,6 +5,7 @@ import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.SalvagedSnapshotView;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.objects.ObjectLockRequest;
@@ -306,7 +307,7 @@ public final class SnapshotUploader {
   /// accepted damage lacks it.
   private static boolean equalsItsBackups(Volume snapshot) {
     return !snapshot.tags().contains(DamageMark.ACCEPTED)
-        && !snapshot.tags().contains(VolumeTags.SALVAGED)
+        && !SalvagedSnapshotView.isAdded(snapshot)
         && DamageMark.healedIn(snapshot.tags()).size() < DamageTracker.MAX_MARKS;
   }
 
@@ -345,7 +346,7 @@ public final class SnapshotUploader {
             layout.blobBytes(),
             SectorSizes.ofContent(source, snapshot),
             plan.unmodifiedBytes(),
-            VolumeTags.luksHeaderBytesIn(snapshot.tags()).orElse(null),
+            VolumeTags.luksHeaderBytesIn(VolumeTags.ofContent(snapshot.tags())).orElse(null),
             lost.isEmpty() || lost.size() > ImageMetadata.MAX_LOST_RANGES ? null : lost);
     var files = new ArrayList<>(BackupImage.saveFiles(writer, volume, plan.table(), metadata));
     if (provenance != null) {

@@ -34,8 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// @param history the UUID of the volume, or of the one that it was recovered from
 /// @param sequence orders the snapshots of one volume without a clock; null if its system has none
 /// @param group null unless its policy takes snapshots together
-/// @param salvaged whether it was made from a damaged snapshot, and has zeroes for what was
-///   unreadable
+/// @param salvaged whether it has [salvaged data][VolumeTags#SALVAGED]
 /// @param crashConsistent whether its volume was in use and not frozen for the snapshot
 /// @param damage null unless it is known to be bad
 @RecordBuilder

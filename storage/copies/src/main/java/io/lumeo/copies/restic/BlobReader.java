@@ -79,6 +79,17 @@ public final class BlobReader {
         .findFirst();
   }
 
+  /// The length of a file's blob after compression, according to the index; 0 if the blob is
+  /// unknown or not compressed.
+  public int compressedBytes(ResticId id) throws StorageException {
+    return index.locate(BlobType.DATA, id).stream()
+        .map(BlobLocation::entry)
+        .filter(PackEntry::isCompressed)
+        .mapToInt(entry -> entry.lengthBytes() - ResticKey.OVERHEAD_BYTES)
+        .min()
+        .orElse(0);
+  }
+
   /// The encrypted bytes of one copy; empty if it is damaged.
   ///
   /// @param pack as much of its pack as could be read. A bad sector fails the read of a whole pack,

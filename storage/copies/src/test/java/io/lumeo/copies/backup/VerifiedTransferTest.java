@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Damaged;
 import io.lumeo.copies.BlockChecksums;
+import io.lumeo.copies.CopyChecksumVerifier;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyRequest;
@@ -108,6 +109,35 @@ class VerifiedTransferTest {
     sendToNewDestination(snapshot, true);
 
     assertThat(repositoryOpens).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void copyIsComparedWithRecordedChecksumsOrTheBackupOfItsSource(boolean hasBackup)
+      throws StorageException {
+    it.write(0, MIB);
+    var snapshot = it.snapshot("good");
+    var target = it.newHost("there").without(StorageCapability.REPAIR_DATA);
+    var uuid = copy(snapshot, target);
+    var copy = target.contents().volume(uuid).orElseThrow();
+    var verifier =
+        new CopyChecksumVerifier(target, target.contents(), state.resolve("there"), APPLIER, QUIET);
+    if (hasBackup) {
+      var backup = it.backUp(snapshot).backup();
+      var last =
+          new BackupCatalog.LastBackup(
+              "host", it.home, "old", "/old", "id", backup.id(), backup.takenAt());
+      earlier = new BackupCrossCheck(target, copy, last, () -> it.repository, APPLIER);
+    } else {
+      assertThat(verifier.sweep(List.of(copy), _ -> true)).isEmpty();
+    }
+
+    target.corruptShared(uuid, ROTTEN.offset());
+
+    assertThatThrownBy(() -> verifier.verify(copy, earlier))
+        .isInstanceOf(Damaged.class)
+        .hasMessageContaining("at bytes " + ROTTEN.offset());
+    assertThat(VolumeDamage.isDamaged(target.contents().volume(uuid).orElseThrow())).isTrue();
   }
 
   private void compareWith(VolumeBackup backup, Volume snapshot) {

@@ -61,10 +61,16 @@ public final class VolumeTags {
   /// Marks a snapshot that a recovery needs only until it has restored all volumes.
   public static final String RECOVERY_BASE = "lumeo.recovery-base";
 
-  /// Marks the copy of a damaged snapshot, which has zeroes for what was unreadable, and its
-  /// clones. A clone's snapshots do not inherit it: that volume could then never have a good
-  /// backup.
+  /// Marks data that has zeroes or wrong bytes where its source was damaged. It [follows that
+  /// data][#ofContent] until a user removes it.
   public static final String SALVAGED = "lumeo.salvaged";
+
+  /// Marks an [encrypted][#encrypted] volume that has no key, and whose clients can write plaintext
+  /// to it. A driver derives it from the volume's header; it is not stored.
+  public static final String KEYLESS = "lumeo.keyless";
+
+  /// Marks a [keyless][#KEYLESS] volume whose header a client has overwritten.
+  public static final String PLAINTEXT = "lumeo.plaintext";
 
   private static final String BACKUP = "lumeo.backup=";
   private static final String BACKUP_HISTORY = "lumeo.backup-history=";
@@ -193,6 +199,11 @@ public final class VolumeTags {
   /// Whether a volume has the tag of [#encrypted].
   public static boolean isEncrypted(Collection<String> tags) {
     return valueOf(ENCRYPTED, tags).isPresent();
+  }
+
+  /// Whether lists call a volume encrypted: it was created so, and cannot have plaintext.
+  public static boolean isListedAsEncrypted(Collection<String> tags) {
+    return isEncrypted(tags) && !tags.contains(KEYLESS);
   }
 
   /// The tag with the host path of an encrypted volume's key file.
@@ -338,8 +349,21 @@ public final class VolumeTags {
     return SECTOR_SIZE + bytes;
   }
 
-  /// The tags of a new snapshot or clone: `tags`, the [#encrypted] tag of its source, and its
-  /// [#sectorSize] unless they name one.
+  /// Those of a volume's tags that describe its data, and so pass to every snapshot, clone and
+  /// copy.
+  public static SortedSet<String> ofContent(Collection<String> tags) {
+    var own = new TreeSet<String>();
+    if (!tags.contains(PLAINTEXT)) {
+      luksHeaderBytesIn(tags).map(VolumeTags::encrypted).ifPresent(own::add);
+    }
+    if (tags.contains(SALVAGED)) {
+      own.add(SALVAGED);
+    }
+    return own;
+  }
+
+  /// The tags of a new snapshot or clone: `tags`, those [of its source's data][#ofContent], and its
+  /// source's [#sectorSize] unless they name one.
   public static SortedSet<String> withInherited(
       Collection<String> tags, Collection<String> sourceTags) {
     var all = new TreeSet<>(tags);
@@ -347,7 +371,7 @@ public final class VolumeTags {
         .or(() -> sectorSizeIn(sourceTags))
         .map(VolumeTags::sectorSize)
         .ifPresent(all::add);
-    luksHeaderBytesIn(sourceTags).map(VolumeTags::encrypted).ifPresent(all::add);
+    all.addAll(ofContent(sourceTags));
     return all;
   }
 
@@ -560,7 +584,7 @@ public final class VolumeTags {
     valueOf(POLICY, tags).ifPresent(policy -> shown.add("policy " + policy));
     shown.addAll(holds);
     if (isEncrypted(tags)) {
-      shown.add("encrypted");
+      shown.add(isListedAsEncrypted(tags) ? "encrypted" : "no key");
     }
     if (tags.contains(SALVAGED)) {
       shown.add("salvaged");
@@ -586,7 +610,7 @@ public final class VolumeTags {
   }
 
   private static boolean isReserved(String tag) {
-    return Set.of(MANAGED, CLONE, VERIFY, REPAIRED).contains(tag)
+    return Set.of(MANAGED, CLONE, VERIFY, REPAIRED, KEYLESS, PLAINTEXT).contains(tag)
         || tag.startsWith(COPY)
         || tag.startsWith(INCOMPLETE_COPY)
         || tag.startsWith(RUN)

@@ -445,6 +445,40 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     return Message.of("roll '%s' back to '%s'", name, snapshot);
   }
 
+  /// Adds the steps with which a driver replaces a volume's content.
+  @FunctionalInterface
+  public interface RollbackSteps {
+    /// Adds them to the plan.
+    void add() throws StorageException;
+  }
+
+  /// Adds a rollback in place, and gives the volume its [new tags][#tagsAfterRollback]. It is
+  /// marked before it gets salvaged data, and unmarked after it has lost that, so that no
+  /// interruption leaves such data unmarked.
+  public final void rollBackInPlace(Change.RollBack change, RollbackSteps steps)
+      throws StorageException {
+    var volume = volume(change.volume());
+    var tags = tagsAfterRollback(change);
+    var title = Message.of("change the tags of '%s'", displayName(volume.name()));
+    if (!volume.tags().containsAll(tags)) {
+      retag(title, volume, tags);
+    }
+    steps.add();
+    if (!tags.containsAll(volume.tags())) {
+      retag(title, volume, tags);
+    }
+  }
+
+  /// The tags of a volume after a rollback: it is salvaged exactly if the snapshot is.
+  public final SortedSet<String> tagsAfterRollback(Change.RollBack change) throws StorageException {
+    var tags = new TreeSet<>(volume(change.volume()).tags());
+    tags.remove(VolumeTags.SALVAGED);
+    if (volume(change.snapshot()).tags().contains(VolumeTags.SALVAGED)) {
+      tags.add(VolumeTags.SALVAGED);
+    }
+    return tags;
+  }
+
   /// Reserves a volume name for this plan.
   ///
   /// @throws Refused if it is invalid or taken
@@ -482,9 +516,6 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
                 : change.settings().encode(PropertyTags.encode(change.tags(), kept)));
     tags.addAll(change.tags());
     tags.add(VolumeTags.CLONE);
-    if (volume(change.source()).tags().contains(VolumeTags.SALVAGED)) {
-      tags.add(VolumeTags.SALVAGED);
-    }
     return claim(change.name(), null, null, tags);
   }
 

@@ -160,7 +160,7 @@ public final class PropertyTable {
       pool(
               "no-space-timeout",
               new Quantity(SECONDS, 1, Long.MAX_VALUE, "none"),
-              60L,
+              0L,
               "How long a write waits for space in a full pool")
           .supportedBy(POOL)
           .keptBy(BACKUP)

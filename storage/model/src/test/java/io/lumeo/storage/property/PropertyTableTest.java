@@ -73,7 +73,7 @@ class PropertyTableTest {
           quota            | 4096s          | 2M
           quota            | 0              | none
           no-space-timeout | 1h30m          | 5400s
-          no-space-timeout | default        | 60s
+          no-space-timeout | default        | none
           discard          | No-Passdown    | nopassdown
           read-only        | on             | true
           prefer-local     | default        | default

@@ -32,6 +32,7 @@ import io.lumeo.cluster.master.replica.ResyncCoordinator;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
 import io.lumeo.cluster.master.restore.OrphanExtentTracker;
+import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -62,6 +63,7 @@ final class ClusterActiveLeader {
   private final SaturationTracker saturation;
   private final LeaseManager leaseManager;
   private final ExtentOpener extentOpener;
+  private final ExtentRecoveryManager recovery;
   private final OutOfSpaceHandler outOfSpaceHandler;
   private final OrphanExtentTracker orphanTracker;
   private final AdminRequestHandler adminHandler;
@@ -89,7 +91,7 @@ final class ClusterActiveLeader {
     extentOpener = new ExtentOpener(term, openBarrier, fencer, evictions::onEvicted);
     var drainCoordinator =
         new ExtentQuiesceCoordinator(term, openBarrier, leaseManager, extentOpener);
-    var recovery =
+    recovery =
         new ExtentRecoveryManager(
             term, fencer, resyncCoordinator, openBarrier, extentOpener.blockedWrites());
     var repairer = new ReplicaRepairer(term, detector, drainCoordinator, resyncCoordinator);
@@ -155,7 +157,8 @@ final class ClusterActiveLeader {
   CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     return switch (request) {
       case MasterRequest<?> nodeRequest -> handleNode(from, nodeRequest);
-      case ClusterAdminRequest<?> adminRequest -> adminHandler.handle(adminRequest);
+      case ClusterAdminRequest<?> adminRequest ->
+          awaitUsage(adminRequest).thenCompose(_ -> adminHandler.handle(adminRequest));
       case ClusterFileRequest<?> fileRequest -> files.handle(fileRequest);
       case DatanodeRequest<?> _, GatewayRequest<?> _, JoinRequest _ ->
           ClusterException.failure(
@@ -163,6 +166,17 @@ final class ClusterActiveLeader {
               "this node is a master and does not handle %s requests; check the address"
                   .formatted(request.getClass().getSimpleName()));
     };
+  }
+
+  /// Lets a request see the deferred usage, unless it is one that nodes send periodically. The wait
+  /// is limited, because queries must work while the log is stalled.
+  private CompletableFuture<?> awaitUsage(ClusterAdminRequest<?> request) {
+    if (request instanceof ClusterAdminRequest.ListEnrolledPeers
+        || request instanceof ClusterAdminRequest.CertificateRequest) {
+      return ClusterFutures.done();
+    }
+    var commit = reportManager.commitDeferred();
+    return term.awaitCondition(commit::isDone, term.timings().heartbeat());
   }
 
   private CompletableFuture<? extends Record> handleNode(
@@ -179,7 +193,8 @@ final class ClusterActiveLeader {
           leaseManager
               .require(relocate.lease())
               .thenCompose(_ -> outOfSpaceHandler.relocate(relocate));
-      case MasterRequest.CloseExtents close -> extentOpener.close(close);
+      case MasterRequest.CloseExtents close ->
+          leaseManager.require(close.lease()).thenCompose(_ -> recovery.close(close));
     };
   }
 

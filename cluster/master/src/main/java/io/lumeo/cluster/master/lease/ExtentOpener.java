@@ -7,11 +7,9 @@ import io.lumeo.cluster.master.replica.ReplicaFencer;
 import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
-import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -21,7 +19,6 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,26 +85,6 @@ public final class ExtentOpener {
         });
   }
 
-  public CompletableFuture<Ack> close(MasterRequest.CloseExtents request) {
-    var parts = new ArrayList<CompletableFuture<Ack>>();
-    var extents = request.extents();
-    for (int first = 0;
-        first < extents.size();
-        first += ClusterMetadataCommandCodec.MAX_LIST_SIZE) {
-      var part =
-          extents.subList(
-              first, Math.min(extents.size(), first + ClusterMetadataCommandCodec.MAX_LIST_SIZE));
-      parts.add(
-          term.commit(
-              new ClusterMetadataCommand.CloseExtents(
-                  request.lease().volume(),
-                  request.lease().epoch(),
-                  part.stream().map(MasterRequest.ExtentGeneration::pid).toList(),
-                  part.stream().map(MasterRequest.ExtentGeneration::generation).toList())));
-    }
-    return ClusterFutures.all(parts);
-  }
-
   /// An open extent is never blocked: its gateway needs the new generation to flush and close it.
   private boolean isBlocked(SlotKey key) {
     return extentAt(key)
@@ -123,6 +100,12 @@ public final class ExtentOpener {
         || state.lease(key.volume()).filter(it -> it.lease().equals(request.lease())).isEmpty()) {
       // Let the state machine produce the precise error.
       return attempt(key, request, Map.of());
+    }
+    if (request.flushed() != null) {
+      fencer.onReport(
+          extent.pid(),
+          new ReplicaFencer.SessionReport(
+              request.lease(), request.seenGeneration(), request.flushed(), false));
     }
     boolean open = extent.phase() == ExtentMetadata.Phase.OPEN;
     if (open && extent.generation() > request.seenGeneration()) {

@@ -13,6 +13,8 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -27,10 +29,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Recovers the extents that a gateway left open: fences their replicas in a new generation,
-/// reconciles them, and commits the result.
+/// Closes extents, at a gateway's request or after it has left them open: fences their replicas in
+/// a new generation, reconciles them, and commits the result. No replica changes in the committed
+/// generation, so an earlier image of a replica has an older one.
 ///
 /// A replica that misses a recovery becomes stale. Below a writer's minimum that would allow no
 /// write, and leave flushed data on too few current replicas. Such a recovery is therefore
@@ -39,6 +43,9 @@ import org.jspecify.annotations.Nullable;
 public final class ExtentRecoveryManager {
   private static final Logger LOG = System.getLogger(ExtentRecoveryManager.class.getName());
   private static final int MAX_RUNNING = 128;
+
+  /// The last write of a replica that does not know it, as after a resync.
+  private static final long UNKNOWN = Long.MAX_VALUE;
 
   private final LeaderTermContext term;
   private final ClusterState state;
@@ -69,6 +76,20 @@ public final class ExtentRecoveryManager {
     term.schedulePeriodic(term.timings().heartbeat().dividedBy(4), this::startMore);
   }
 
+  /// Starts to close a gateway's extents, and waits for that for up to a heartbeat.
+  public CompletableFuture<Ack> close(MasterRequest.CloseExtents request) {
+    var pids = request.extents().stream().map(MasterRequest.ExtentGeneration::pid).toList();
+    return ClusterFutures.all(
+            request.extents().stream().map(it -> endSession(request.lease(), it)).toList())
+        .thenCompose(_ -> {
+          startMore();
+          return term.awaitCondition(
+              () -> pids.stream().allMatch(pid -> recovering(pid).isEmpty()),
+              term.timings().heartbeat());
+        })
+        .thenApply(_ -> Ack.OK);
+  }
+
   /// Returns the extents that block a lease on their volume because no replica has responded.
   public List<ExtentMetadata> stuckExtents() {
     stuck.removeIf(pid -> recovering(pid).isEmpty());
@@ -76,6 +97,27 @@ public final class ExtentRecoveryManager {
         .flatMap(pid -> recovering(pid).stream())
         .filter(extent -> extent.phase() != ExtentMetadata.Phase.LOST)
         .toList();
+  }
+
+  private CompletableFuture<Ack> endSession(
+      VolumeLease lease, MasterRequest.ExtentGeneration closing) {
+    var extent =
+        state
+            .extent(closing.pid())
+            .filter(it -> it.generation() == closing.generation())
+            .filter(it -> lease.volume().equals(it.writer()))
+            .orElse(null);
+    if (extent == null) {
+      return ClusterFutures.done();
+    }
+    if (closing.flushed() != null) {
+      fencer.onReport(
+          extent.pid(),
+          new ReplicaFencer.SessionReport(lease, extent.generation(), closing.flushed(), true));
+    }
+    return extent.phase() == ExtentMetadata.Phase.OPEN && extent.pendingGeneration() == 0
+        ? term.commit(new ClusterMetadataCommand.AbortOpen(extent.pid(), extent.version()))
+        : ClusterFutures.done();
   }
 
   private void startMore() {
@@ -91,10 +133,13 @@ public final class ExtentRecoveryManager {
         stuck.add(pid);
       } else if (!postpone(extent, Map.of()) && running.add(pid)) {
         term.onComplete(
-            attempt(pid, Map.of(), false),
+            attempt(pid, Map.of(), false, Map.of()),
             _ -> {
               running.remove(pid);
               stuck.remove(pid);
+              if (running.isEmpty()) {
+                startMore();
+              }
             },
             failure -> {
               LOG.log(Level.DEBUG, "extent recovery failed; will retry", failure);
@@ -107,7 +152,10 @@ public final class ExtentRecoveryManager {
   /// If a replica fails, starts over without it, as when opening an extent.
   ///
   /// @param resyncFailed whether an earlier reconciliation failed
-  private CompletableFuture<Ack> attempt(long pid, Map<String, Code> failed, boolean resyncFailed) {
+  /// @param reconciled the last writes that the replicas have if they are still as the previous
+  ///   attempt has reconciled them; otherwise empty
+  private CompletableFuture<Ack> attempt(
+      long pid, Map<String, Code> failed, boolean resyncFailed, Map<String, Long> reconciled) {
     return term.propose(new ClusterMetadataCommand.BeginRecovery(List.of(pid)))
         .thenCompose(begun -> {
           var extent =
@@ -134,10 +182,16 @@ public final class ExtentRecoveryManager {
                   extent,
                   fencer.chooseReplicas(candidates, List.of(), 1),
                   DatanodeRequest.SessionMode.NONE)
-              .thenCompose(result ->
-                  result.failed().isEmpty()
-                      ? reconcile(extent, result.prepared(), failed, resyncFailed)
-                      : attempt(pid, union(failed, result.failed()), resyncFailed));
+              .thenCompose(result -> {
+                if (!result.failed().isEmpty()) {
+                  return attempt(pid, union(failed, result.failed()), resyncFailed, reconciled);
+                }
+                var prepared = result.prepared();
+                return fencer.wasClosedByGateway(pid)
+                        || reconciled.entrySet().containsAll(lastWrites(prepared).entrySet())
+                    ? commit(extent, List.copyOf(prepared.keySet()))
+                    : reconcile(extent, prepared, failed, resyncFailed);
+              });
         });
   }
 
@@ -177,8 +231,8 @@ public final class ExtentRecoveryManager {
                 : ClusterFutures.done());
   }
 
-  /// Every replica has all flushed writes, so any could be the source. The one with the highest
-  /// session position also has every acknowledged write.
+  /// The source is a replica with the latest write, which a reverted one lacks. Among those, the
+  /// one with the highest session position has every acknowledged write.
   private CompletableFuture<Ack> reconcile(
       ExtentMetadata extent,
       Map<String, DatanodeRequest.PrepareResult> prepared,
@@ -186,21 +240,30 @@ public final class ExtentRecoveryManager {
       boolean resyncFailed) {
     var positions = new HashMap<String, DatanodeRequest.@Nullable SessionPosition>();
     prepared.forEach((node, result) -> positions.put(node, result.position()));
+    var lastWrites = lastWrites(prepared);
+    long latest =
+        lastWrites.values().stream().filter(it -> it != UNKNOWN).max(Long::compare).orElse(0L);
+    ToLongFunction<String> lastWrite = node -> Objects.requireNonNull(lastWrites.get(node));
     var nodes = new ArrayList<>(prepared.keySet());
     nodes.sort(
-        Comparator.comparing(
-            positions::get,
-            Comparator.nullsLast(
-                Comparator.comparingLong(DatanodeRequest.SessionPosition::generation)
-                    .thenComparingLong(DatanodeRequest.SessionPosition::sequence)
-                    .reversed())));
+        Comparator.<String>comparingLong(node -> -Math.min(lastWrite.applyAsLong(node), latest))
+            .thenComparing(
+                positions::get,
+                Comparator.nullsLast(
+                    Comparator.comparingLong(DatanodeRequest.SessionPosition::generation)
+                        .thenComparingLong(DatanodeRequest.SessionPosition::sequence)
+                        .reversed()))
+            .thenComparing(node -> lastWrite.applyAsLong(node) != UNKNOWN));
     var reference = positions.get(nodes.getFirst());
     var differing =
         nodes.stream()
             .filter(node ->
                 nodes.size() > 1 && (reference == null || !reference.equals(positions.get(node))))
             .toList();
-    return resync(extent, differing, nodes)
+    if (differing.isEmpty()) {
+      return commit(extent, nodes);
+    }
+    return resync(extent, differing, nodes, lastWrites)
         .thenCompose(failures ->
             mustKeepFullReplicas(extent, nodes, failures)
                 ? resync(
@@ -208,11 +271,13 @@ public final class ExtentRecoveryManager {
                     nodes,
                     nodes.stream()
                         .sorted(Comparator.comparing(node -> !failures.containsKey(node)))
-                        .toList())
+                        .toList(),
+                    lastWrites)
                 : CompletableFuture.completedFuture(failures))
         .thenCompose(failures -> {
           if (failures.isEmpty()) {
-            return commit(extent, nodes);
+            // They have changed in this generation, so it takes another to close the extent.
+            return attempt(extent.pid(), failed, resyncFailed, lastWrites);
           }
           // The first failure may be caused by a source, which the next prepare will detect.
           var evicted = new TreeMap<String, Code>();
@@ -222,12 +287,24 @@ public final class ExtentRecoveryManager {
           if (evicted.keySet().containsAll(nodes)) {
             evicted.remove(nodes.getFirst());
           }
-          return attempt(extent.pid(), union(failed, evicted), true);
+          return attempt(extent.pid(), union(failed, evicted), true, Map.of());
         });
   }
 
+  private static Map<String, Long> lastWrites(Map<String, DatanodeRequest.PrepareResult> prepared) {
+    var lastWrites = new HashMap<String, Long>();
+    prepared.forEach((node, result) ->
+        lastWrites.put(node, Objects.requireNonNullElse(result.lastWrite(), UNKNOWN)));
+    return lastWrites;
+  }
+
+  /// Reconciles the targets, and updates `lastWrites` to what they will then report.
   private CompletableFuture<Map<String, ClusterException>> resync(
-      ExtentMetadata extent, List<String> targets, List<String> sources) {
+      ExtentMetadata extent,
+      List<String> targets,
+      List<String> sources,
+      Map<String, Long> lastWrites) {
+    targets.forEach(node -> lastWrites.put(node, UNKNOWN));
     long generation = extent.pendingGeneration();
     return ClusterFutures.collectFailures(
         targets,

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
@@ -12,22 +11,29 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Fetches the replica reports of one datanode when its heartbeat indicates a change, and commits
-/// the space usage. It passes the reports to [DatanodeReconciler] for all other processing.
+/// Fetches the replica reports of one datanode when its heartbeat indicates a change. It passes
+/// them to [ReplicaUsageCommitter] for the space usage, and to [DatanodeReconciler] for all other
+/// processing.
 final class ReplicaReportFetcher {
   private final LeaderTermContext term;
   private final ClusterState state;
   private final String node;
   private final DatanodeReconciler reconciler;
+  private final ReplicaUsageCommitter usage;
   private DatanodeStatus lastStatus;
+
+  /// Whether the last heartbeat that was processed showed a change.
+  private boolean isChanging;
 
   /// The status as of the last complete listing; null if a full listing is needed.
   private @Nullable DatanodeStatus listed;
+
+  /// Whether deferred reports were lost since the last full listing began.
+  private boolean isIncomplete;
 
   private long listedCommandIndex;
   private long listedNanos;
@@ -38,6 +44,7 @@ final class ReplicaReportFetcher {
     this.state = term.state();
     this.node = status.node();
     this.reconciler = new DatanodeReconciler(term, repairer, node);
+    this.usage = new ReplicaUsageCommitter(term, node, () -> isIncomplete = true);
     this.lastStatus = status;
   }
 
@@ -46,14 +53,19 @@ final class ReplicaReportFetcher {
     if (!fetch.isDone()) {
       return;
     }
+    boolean wasChanging = isChanging;
+    isChanging = !status.equals(listed);
     boolean due =
-        !status.equals(listed)
+        isChanging
+            || isIncomplete
             || state.node(node).map(DatanodeMetadata::awaitsReport).orElse(true)
             || (state.lastCommandIndex() != listedCommandIndex
                 && term.hasElapsed(term.timings().scan(), listedNanos));
     if (due) {
-      term.runInBackground(refresh().thenRun(() -> reconciler.step(listedCommandIndex)));
+      term.runInBackground(
+          fetch(wasChanging && isChanging).thenRun(() -> reconciler.step(listedCommandIndex)));
     } else {
+      term.runInBackground(usage.commitDeferred());
       reconciler.step(listedCommandIndex);
     }
   }
@@ -68,22 +80,35 @@ final class ReplicaReportFetcher {
 
   /// Fetches and commits all changes so far.
   CompletableFuture<Ack> refresh() {
+    return fetch(false);
+  }
+
+  /// See [ReplicaUsageCommitter#commitDeferred].
+  CompletableFuture<Ack> commitDeferred() {
+    return usage.commitDeferred();
+  }
+
+  private CompletableFuture<Ack> fetch(boolean mayDefer) {
     fetch =
         ClusterFutures.recover(fetch, _ -> ClusterFutures.done())
             .thenCompose(_ ->
                 ClusterFutures.recover(
-                    list(),
+                    list(mayDefer),
                     failure -> {
                       if (failure.code() != Code.STALE || listed == null) {
                         return failedFuture(failure);
                       }
                       listed = null;
-                      return list();
+                      return list(false);
                     }));
     return fetch;
   }
 
-  private CompletableFuture<Ack> list() {
+  private CompletableFuture<Ack> list(boolean mayDefer) {
+    if (isIncomplete) {
+      isIncomplete = false;
+      listed = null;
+    }
     var since = listed;
     long commandIndex = state.lastCommandIndex();
     var request =
@@ -93,7 +118,7 @@ final class ReplicaReportFetcher {
             0,
             ClusterMetadataCommandCodec.MAX_LIST_SIZE);
     var result = new CompletableFuture<DatanodeStatus>();
-    fetchPage(request, commandIndex, null, result);
+    fetchPage(request, commandIndex, mayDefer && since != null, null, result);
     return result.thenApply(status -> {
       listed = status;
       listedCommandIndex = commandIndex;
@@ -107,12 +132,13 @@ final class ReplicaReportFetcher {
   private void fetchPage(
       DatanodeRequest.ListReplicas request,
       long commandIndex,
+      boolean mayDefer,
       @Nullable DatanodeStatus first,
       CompletableFuture<DatanodeStatus> result) {
     var processed =
         term.call(lastStatus.address(), request, term.timings().replica())
-            .thenCompose(
-                reports -> processPage(request, commandIndex, reports).thenApply(_ -> reports));
+            .thenCompose(reports ->
+                processPage(request, commandIndex, mayDefer, reports).thenApply(_ -> reports));
     term.onComplete(
         processed,
         reports -> {
@@ -127,7 +153,7 @@ final class ReplicaReportFetcher {
                   request.sinceVersion(),
                   reports.replicas().getLast().pid(),
                   request.limit());
-          fetchPage(next, commandIndex, status, result);
+          fetchPage(next, commandIndex, false, status, result);
         },
         result::completeExceptionally);
   }
@@ -135,6 +161,7 @@ final class ReplicaReportFetcher {
   private CompletableFuture<Ack> processPage(
       DatanodeRequest.ListReplicas request,
       long commandIndex,
+      boolean mayDefer,
       DatanodeRequest.ReplicaReportPage reports) {
     if (!reports.status().node().equals(node)) {
       return ClusterException.failure(
@@ -146,23 +173,9 @@ final class ReplicaReportFetcher {
       reconciler.reset();
     }
     reports.replicas().forEach(reconciler::onReport);
-    var usages =
-        reports.replicas().stream()
-            .filter(report -> report.state() != ReplicaState.ABSENT)
-            .filter(report -> state.shouldKeepReplica(report.pid(), node))
-            .map(ClusterMetadataCommand.ReplicaUsage::of)
-            .toList();
     boolean last = reports.replicas().size() < request.limit();
-    boolean changed =
-        !usages.isEmpty()
-            || state
-                .node(node)
-                .map(known -> known.awaitsReport() || !known.status().equals(reports.status()))
-                .orElse(true);
-    return changed
-        ? term.commit(
-            new ClusterMetadataCommand.ReportDatanode(
-                reports.status(), last ? commandIndex : 0, usages))
-        : ClusterFutures.done();
+    return mayDefer && last && usage.tryDefer(reports, commandIndex)
+        ? ClusterFutures.done()
+        : usage.commit(reports, last ? commandIndex : 0);
   }
 }

@@ -40,6 +40,13 @@ public final class ReplicaReportManager {
         .thenApply(_ -> Ack.OK);
   }
 
+  /// Commits the usage that has been fetched but [deferred][ReplicaUsageCommitter], in one log
+  /// entry. Commands that are proposed after this call see it. Never fails.
+  public CompletableFuture<Ack> commitDeferred() {
+    return ClusterFutures.all(
+        fetchers.values().stream().map(ReplicaReportFetcher::commitDeferred).toList());
+  }
+
   /// Adds each volume's share in the performance tiers, as of the last reports.
   public List<VolumeInfo> withTierShares(List<VolumeInfo> volumes) {
     return hasPerformanceTier()

@@ -6,7 +6,8 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import java.util.concurrent.CompletableFuture;
 
-/// Schedules the space scan: periodically when it has work to do, and on request.
+/// Schedules the space scan: periodically when it has work to do, and on request. Each period also
+/// commits the deferred reports.
 public final class SpaceScanScheduler {
   private final LeaderTermContext term;
   private final ReplicaReportManager reportManager;
@@ -25,8 +26,11 @@ public final class SpaceScanScheduler {
   }
 
   private void scanIfDue() {
-    if (periodic.isDone() && term.state().isScanDue()) {
-      periodic = scan();
+    if (periodic.isDone()) {
+      periodic =
+          reportManager
+              .commitDeferred()
+              .thenCompose(_ -> term.state().isScanDue() ? scan() : ClusterFutures.done());
       term.runInBackground(periodic);
     }
   }

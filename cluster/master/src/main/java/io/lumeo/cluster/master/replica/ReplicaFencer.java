@@ -6,25 +6,62 @@ import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /// Fences replicas, the second step of starting a generation: they end their sessions and persist
-/// the new generation.
+/// the new generation. A replica that lacks a write which its gateway has seen flushed was reverted
+/// to an image, and counts as failed.
 public final class ReplicaFencer {
+  private static final Logger LOG = System.getLogger(ReplicaFencer.class.getName());
+
   /// The prepared replicas, with their last session positions if known, and the failed ones.
   public record FenceResult(
       Map<String, DatanodeRequest.PrepareResult> prepared, Map<String, Code> failed) {}
 
+  /// A gateway's report of its session on an extent.
+  ///
+  /// @param flushed the last write that all replicas have flushed
+  /// @param closed whether the gateway has sent no later write, and never will
+  public record SessionReport(VolumeLease lease, long generation, long flushed, boolean closed) {}
+
   private final TermContext term;
   private final FailureDetector detector;
+  private final Map<Long, SessionReport> reports = new HashMap<>();
+
+  /// The datanodes that were logged as reverted in this term.
+  private final Set<String> reverted = new HashSet<>();
 
   public ReplicaFencer(TermContext term, FailureDetector detector) {
     this.term = term;
     this.detector = detector;
+    term.schedulePeriodic(
+        term.timings().scan(),
+        () -> reports.entrySet().removeIf(it -> !applies(it.getKey(), it.getValue())));
+  }
+
+  /// Records a report for as long as its lease and its generation last. Requests may arrive out of
+  /// order.
+  public void onReport(long pid, SessionReport report) {
+    if (applies(pid, report)
+        && report(pid).filter(it -> it.closed() || it.flushed() > report.flushed()).isEmpty()) {
+      reports.put(pid, report);
+    }
+  }
+
+  /// Returns whether the gateway has closed the extent, so that all prepared replicas are equal.
+  public boolean wasClosedByGateway(long pid) {
+    return report(pid).filter(SessionReport::closed).isPresent();
   }
 
   /// Chooses the responsive, unsuspected replicas, or all if those are too few.
@@ -78,6 +115,10 @@ public final class ReplicaFencer {
                         failed.put(node, outcome.failure());
                         return;
                       }
+                      if (isReverted(node, outcome)) {
+                        failed.put(node, Code.STALE);
+                        return;
+                      }
                       if (prepared.isEmpty()) {
                         term.schedule(term.timings().replica(), finishUnlessBusy);
                       }
@@ -85,6 +126,35 @@ public final class ReplicaFencer {
                     }));
     term.onComplete(replies, _ -> finish.run(), result::completeExceptionally);
     return result;
+  }
+
+  private boolean isReverted(String node, DatanodeRequest.PrepareResult result) {
+    var lastWrite = result.lastWrite();
+    boolean behind =
+        lastWrite != null
+            && report(result.pid()).filter(it -> lastWrite < it.flushed()).isPresent();
+    if (behind && reverted.add(node)) {
+      LOG.log(
+          Level.WARNING,
+          () ->
+              ("datanode %s lacks flushed writes, starting with extent %d, so it was reverted to an"
+                      + " image; those replicas will be copied again from the others")
+                  .formatted(node, result.pid()));
+    }
+    return behind;
+  }
+
+  private Optional<SessionReport> report(long pid) {
+    return Optional.ofNullable(reports.get(pid)).filter(report -> applies(pid, report));
+  }
+
+  private boolean applies(long pid, SessionReport report) {
+    var lease = report.lease();
+    return term.state().lease(lease.volume()).filter(it -> it.lease().equals(lease)).isPresent()
+        && term.state()
+            .extent(pid)
+            .filter(it -> it.generation() == report.generation())
+            .isPresent();
   }
 
   private DatanodeRequest.PrepareEntry prepareEntry(

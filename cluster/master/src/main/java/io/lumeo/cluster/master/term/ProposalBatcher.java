@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.problem.RemedyAction;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,9 +24,10 @@ final class ProposalBatcher {
   /// Leaves headroom for the entry's own overhead.
   private static final int MAX_BYTES = ReplicatedLog.MAX_COMMAND_BYTES - 2048;
 
+  @SuppressWarnings("ArrayRecordComponent") // it is never compared
   private record Proposal(
       ClusterMetadataCommand command,
-      int bytes,
+      byte[] encoded,
       CompletableFuture<ClusterMetadataCommandResult.Applied> result) {}
 
   private final TermContext term;
@@ -51,7 +51,8 @@ final class ProposalBatcher {
               .formatted(oldest),
           RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish the upgrade with '{command}'"));
     }
-    int bytes = ClusterMetadataCommandCodec.encode(command).length;
+    var encoded = ClusterMetadataCommandCodec.encode(command);
+    int bytes = encoded.length;
     if (bytes > MAX_BYTES) {
       return ClusterException.failure(
           Code.INVALID,
@@ -59,11 +60,11 @@ final class ProposalBatcher {
                   + " smaller changes")
               .formatted(bytes, MAX_BYTES));
     }
-    if (queue.isEmpty()) {
-      term.schedule(Duration.ZERO, this::send);
-    }
-    var proposal = new Proposal(command, bytes, new CompletableFuture<>());
+    var proposal = new Proposal(command, encoded, new CompletableFuture<>());
     queue.add(proposal);
+    if (queue.size() == 1 && !committing) {
+      term.execute(this::send);
+    }
     return proposal.result();
   }
 
@@ -72,9 +73,11 @@ final class ProposalBatcher {
       var batch = nextBatch();
       var command =
           new ClusterMetadataCommand.Batch(batch.stream().map(Proposal::command).toList());
+      var encoded = batch.stream().map(Proposal::encoded).toList();
+      var bytes = ClusterMetadataCommandCodec.encodeBatch(command, encoded);
       committing = true;
       term.onComplete(
-          log.propose(MasterStateMachine.encodeEntry(term.leaderEpoch(), command)),
+          log.propose(MasterStateMachine.encodeEntry(term.leaderEpoch(), bytes)),
           outcome -> finish(batch, (ClusterMetadataCommandResult) outcome),
           failure ->
               finish(
@@ -91,8 +94,8 @@ final class ProposalBatcher {
     while (!queue.isEmpty()
         && batch.size() < MAX_COMMANDS
         && (batch.isEmpty() || mayFollow(batch.getLast(), queue.element()))
-        && bytes + queue.element().bytes() <= MAX_BYTES) {
-      bytes += queue.element().bytes();
+        && bytes + queue.element().encoded().length <= MAX_BYTES) {
+      bytes += queue.element().encoded().length;
       batch.add(queue.remove());
     }
     return batch;

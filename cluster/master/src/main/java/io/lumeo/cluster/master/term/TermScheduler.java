@@ -64,6 +64,15 @@ public class TermScheduler {
     return loop.nanos() - sinceNanos >= time.toNanos();
   }
 
+  /// Runs `task` after the tasks that are queued already. Unlike a timer, it wakes no thread.
+  public void execute(Runnable task) {
+    loop.execute(() -> {
+      if (!ended) {
+        task.run();
+      }
+    });
+  }
+
   public EventLoop.Timer schedule(Duration delay, Runnable task) {
     return loop.schedule(
         delay,

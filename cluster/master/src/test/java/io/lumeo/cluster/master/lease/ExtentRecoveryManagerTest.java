@@ -59,6 +59,15 @@ class ExtentRecoveryManagerTest {
   }
 
   @Test
+  void aResumedSessionIsNoSourceForRestartedReplicasWithLaterWrites() {
+    master.positions.put("a", new DatanodeRequest.SessionPosition(slot.generation(), 4));
+    master.lastWrites.putAll(Map.of("a", 4L, "b", 8L, "c", 9L));
+
+    assertThat(recover().phase()).isEqualTo(ExtentMetadata.Phase.CLOSED);
+    assertThat(master.syncSources).containsEntry("a", List.of("c", "b", "a"));
+  }
+
+  @Test
   void replicasAtUnknownPositionsAreAllReconciled() {
     recover();
     assertThat(master.syncSources).containsOnlyKeys("a", "b", "c");

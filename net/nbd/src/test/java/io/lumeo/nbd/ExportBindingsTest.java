@@ -1,4 +1,4 @@
-package io.lumeo.nbd.writer;
+package io.lumeo.nbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

@@ -1,4 +1,4 @@
-package io.lumeo.nbd.writer;
+package io.lumeo.nbd;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
@@ -10,8 +10,10 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -58,7 +60,7 @@ public final class ExportBindings {
   /// that: serving a volume depends on nothing but its storage.
   ///
   /// @param server its address
-  /// @param volume its [identity][io.lumeo.nbd.NbdExport#identity]
+  /// @param volume its [identity][NbdExport#identity]
   /// @throws StorageException.Denied if the name is bound to another volume
   public synchronized BoundConnection bind(
       HolderLifetime client, String server, String export, String volume)
@@ -92,6 +94,35 @@ public final class ExportBindings {
     }
   }
 
+  /// Describes the processes that may reconnect to some volumes, whether or not they are connected.
+  /// If the directory is unusable, it has no bindings.
+  ///
+  /// @param volumes the common beginning of their identities
+  public synchronized List<String> clientsOf(String volumes) {
+    var clients = new ArrayList<String>();
+    try {
+      var boot = HolderLifetime.ofProcess(ProcessHandle.current().pid()).boot();
+      for (var binding : bindings(boot).entrySet()) {
+        if (!binding.getValue().hasEnded(true)
+            && contentOf(binding.getKey()).contains("\0" + volumes)) {
+          long pid = binding.getValue().pid();
+          clients.add(pid > 0 ? "process " + pid : "a guest whose process is unknown");
+        }
+      }
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "cannot read the bindings in {0}: {1}", directory, e);
+    }
+    return clients;
+  }
+
+  private static String contentOf(Path file) throws IOException {
+    try {
+      return Files.readString(file);
+    } catch (NoSuchFileException _) {
+      return ""; // its client has just disconnected
+    }
+  }
+
   private StorageException.Denied refusal(Path file, HolderLifetime process, String export) {
     var message =
         process.pid() > 0
@@ -122,23 +153,34 @@ public final class ExportBindings {
   /// Also removes the files of processes that have ended.
   private List<Path> disconnectedFilesOf(HolderLifetime wanted) throws IOException {
     var found = new ArrayList<Path>();
+    for (var binding : bindings(wanted.boot()).entrySet()) {
+      if (connected.contains(binding.getKey())) {
+        continue;
+      }
+      if (binding.getValue().equals(wanted)) {
+        found.add(binding.getKey());
+      } else if (binding.getValue().hasEnded(true)) {
+        remove(binding.getKey());
+      }
+    }
+    return found;
+  }
+
+  /// The process of each file.
+  private Map<Path, HolderLifetime> bindings(String boot) throws IOException {
+    var found = new HashMap<Path, HolderLifetime>();
     try (var files = Files.newDirectoryStream(directory, PREFIX + "*")) {
       for (var file : files) {
         var name = FILE_NAME.matcher(String.valueOf(file.getFileName()));
-        if (!name.matches() || connected.contains(file) || !isTrusted(file)) {
-          continue;
-        }
-        var process =
-            new HolderLifetime(
-                wanted.boot(),
-                Long.parseLong(name.group(1)),
-                Long.parseLong(name.group(2)),
-                Long.parseLong(name.group(3)),
-                "");
-        if (process.equals(wanted)) {
-          found.add(file);
-        } else if (process.hasEnded(true)) {
-          remove(file);
+        if (name.matches() && isTrusted(file)) {
+          found.put(
+              file,
+              new HolderLifetime(
+                  boot,
+                  Long.parseLong(name.group(1)),
+                  Long.parseLong(name.group(2)),
+                  Long.parseLong(name.group(3)),
+                  ""));
         }
       }
     }
