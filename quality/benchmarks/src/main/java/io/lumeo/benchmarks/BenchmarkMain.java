@@ -17,7 +17,10 @@ import io.lumeo.benchmarks.mounted.MountedVolumeBenchmark;
 import io.lumeo.benchmarks.overload.OverloadBenchmark;
 import io.lumeo.benchmarks.report.BenchmarkReport;
 import io.lumeo.benchmarks.report.BenchmarkRun;
+import io.lumeo.benchmarks.s3.FileClientBenchmark;
 import io.lumeo.benchmarks.s3.S3Benchmark;
+import io.lumeo.benchmarks.s3.S3GatewayBenchmark;
+import io.lumeo.benchmarks.s3.S3ScalingBenchmark;
 import io.lumeo.benchmarks.scale.ScaleBenchmark;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,6 +86,10 @@ public final class BenchmarkMain {
                       "cluster-fairness",
                       "cluster-tiers",
                       "cluster-s3",
+                      "cluster-clients",
+                      "cluster-commits",
+                      "cluster-fill",
+                      "cluster-scaling",
                       "cluster-files",
                       "cluster-listing",
                       "erasure");
@@ -135,6 +142,10 @@ public final class BenchmarkMain {
       case "cluster-fairness" -> FairnessBenchmark.run(root);
       case "cluster-tiers" -> TierBenchmark.run(root);
       case "cluster-s3" -> S3Benchmark.run(root, scratch);
+      case "cluster-clients" -> FileClientBenchmark.run(root, scratch);
+      case "cluster-commits" -> S3GatewayBenchmark.commits(root, scratch);
+      case "cluster-fill" -> S3GatewayBenchmark.fill(root, scratch);
+      case "cluster-scaling" -> S3ScalingBenchmark.run(root);
       case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
       case "scale" -> ScaleBenchmark.files(root, scratch);
@@ -157,6 +168,7 @@ public final class BenchmarkMain {
           throw new IllegalArgumentException(
               ("no part '%s'; there are disk, peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, commands, scale, scale-volumes,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
+                      + " cluster-clients, cluster-commits, cluster-fill, cluster-scaling,"
                       + " cluster-overload, cluster-fairness, cluster-tiers, cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
                   .formatted(name));

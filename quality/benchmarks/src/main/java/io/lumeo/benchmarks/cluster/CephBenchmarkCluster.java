@@ -48,6 +48,11 @@ final class CephBenchmarkCluster implements VolumeClusterUnderTest {
   }
 
   @Override
+  public boolean isPeer() {
+    return true;
+  }
+
+  @Override
   public Duration start() throws IOException, InterruptedException {
     long began = System.nanoTime();
     var security = Files.readString(sources.resolve(mode.file));

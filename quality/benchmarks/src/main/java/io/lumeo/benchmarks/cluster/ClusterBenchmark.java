@@ -24,11 +24,8 @@ public final class ClusterBenchmark {
   /// Three replicas, and a tenth for checksums, metadata and logs.
   private static final double WRITE_AMPLIFICATION = 3.3;
 
-  private static final Set<VolumeBenchmarkCase> AHEAD_OF_CEPH =
-      EnumSet.range(VolumeBenchmarkCase.STREAM_WRITE, VolumeBenchmarkCase.READ_1);
   private static final Set<VolumeBenchmarkCase> WITHOUT_PEER_TARGET =
-      EnumSet.range(
-          VolumeBenchmarkCase.AFTER_SNAPSHOT_16, VolumeBenchmarkCase.DISK_BYTES_OVERWRITE);
+      EnumSet.range(VolumeBenchmarkCase.AFTER_SNAPSHOT_1, VolumeBenchmarkCase.DISK_BYTES_OVERWRITE);
 
   private final Path root;
   private final Path scratch;
@@ -40,7 +37,7 @@ public final class ClusterBenchmark {
 
   /// Measures rates, CPU time, bytes written and memory.
   public List<BenchmarkResult> throughput() throws IOException, InterruptedException {
-    return run(EnumSet.range(VolumeBenchmarkCase.STREAM_WRITE, VolumeBenchmarkCase.MEMORY_OF_ALL));
+    return run(EnumSet.range(VolumeBenchmarkCase.FIRST_GIB, VolumeBenchmarkCase.MEMORY_OF_ALL));
   }
 
   /// Measures startup, snapshots, and the loss of nodes.
@@ -74,7 +71,8 @@ public final class ClusterBenchmark {
       throws IOException, InterruptedException {
     var rounds = new ClusterMeasurements<>(row, systems);
 
-    var figures = new ArrayList<>(rounds.measure(peer -> target(row, peer)));
+    var figures =
+        new ArrayList<>(rounds.measure(peer -> target(row, peer), peer -> cpuTarget(row, peer)));
     figures.removeIf(
         figure -> figure.what().endsWith(LocalWriteBaseline.NAME) && Double.isNaN(figure.value()));
     rounds.ourMedian().flatMap(median -> promise(row, median)).ifPresent(figures::add);
@@ -86,9 +84,28 @@ public final class ClusterBenchmark {
       return new Target.None();
     }
     if (peer.equals(Mode.SECURE.title)) {
-      return AHEAD_OF_CEPH.contains(row) ? new Target.AtLeast(1.2) : row.kind().parity();
+      return targetBesideCeph(row);
     }
     return peer.equals(HdfsCluster.NAME) ? row.kind().parity() : new Target.None();
+  }
+
+  private static Target targetBesideCeph(VolumeBenchmarkCase row) {
+    return switch (row) {
+      case FIRST_GIB -> new Target.AtLeast(0.8);
+      case STREAM_WRITE, STREAM_OVERWRITE -> new Target.AtLeast(1.5);
+      case READ_16, READ_1 -> new Target.AtLeast(1.2);
+      case REPAIR -> new Target.None(); // only Lumeo has to detect the failure
+      case REPAIR_AFTER_DETECTION -> new Target.AtMost(0.83); // 1.2 times as fast
+      default -> row.kind().parity();
+    };
+  }
+
+  private static Target cpuTarget(VolumeBenchmarkCase row, String peer) {
+    boolean isStreamedWrite =
+        row == VolumeBenchmarkCase.STREAM_WRITE || row == VolumeBenchmarkCase.STREAM_OVERWRITE;
+    return isStreamedWrite && peer.equals(Mode.SECURE.title)
+        ? new Target.AtMost(0.7)
+        : new Target.None();
   }
 
   /// Returns the result against an absolute target, if the case has one.

@@ -38,7 +38,8 @@ final class HdfsCluster implements ClusterBenchmarkTarget<BenchmarkCase> {
       case WRITE_1, WRITE_16, FLUSHED_1, FLUSHED_16, AFTER_SNAPSHOT_1, AFTER_SNAPSHOT_16 ->
           Optional.of("HDFS cannot overwrite");
       case STREAM_OVERWRITE, DISK_BYTES_OVERWRITE -> Optional.of("HDFS cannot overwrite");
-      case DISK_BYTES_FIRST_WRITE -> Optional.of("not measured for HDFS");
+      case FIRST_GIB, DISK_BYTES_FIRST_WRITE, REPAIR_AFTER_DETECTION ->
+          Optional.of("not measured for HDFS");
       case CLONE -> Optional.of("HDFS has no clones");
       case MEMORY_OF_DATANODE, MEMORY_OF_MASTER -> Optional.of("the mini-cluster is one process");
       case LEADER_KILLED, LEADER_KILLED_GROWING -> Optional.of("the mini-cluster has one namenode");

@@ -47,6 +47,11 @@ public final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
   }
 
   @Override
+  public boolean isPeer() {
+    return false;
+  }
+
+  @Override
   public Duration start() throws IOException, InterruptedException {
     long began = System.nanoTime();
     program =
@@ -61,16 +66,26 @@ public final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   /// Runs a `lumeo` command on the started cluster, and returns its output.
   public String run(String... arguments) throws IOException, InterruptedException {
+    return BenchmarkSubprocess.run(command(arguments));
+  }
+
+  /// Returns a `lumeo` command line for this cluster.
+  public List<String> command(String... arguments) {
     var command = new ArrayList<>(List.of(lumeo.toString()));
     command.addAll(List.of(arguments));
     command.add("--dir=" + directory);
-    return BenchmarkSubprocess.run(command);
+    return command;
   }
 
   /// Returns the S3 endpoint that the started cluster has printed.
   public URI s3Url() throws IOException {
     return URI.create(
         S3_URL.matcher(Files.readString(log())).results().findFirst().orElseThrow().group(1));
+  }
+
+  /// Returns the NBD socket of the gateway that also serves [#s3Url].
+  public Path nbdSocket() {
+    return directory.resolve("nbd.sock");
   }
 
   /// Returns the admin client. The cluster must be started.
@@ -94,7 +109,7 @@ public final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   @Override
   public List<String> fio(String volume) {
-    var uri = "nbd+unix:///%s?socket=%s".formatted(volume, directory.resolve("nbd.sock"));
+    var uri = "nbd+unix:///%s?socket=%s".formatted(volume, nbdSocket());
     return List.of("fio", "--ioengine=nbd", "--uri=" + uri);
   }
 
@@ -150,16 +165,16 @@ public final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
             .node());
   }
 
-  /// The masters are not notified, so the result includes failure detection.
+  @Override
+  public void awaitDetection() throws IOException, InterruptedException {
+    await(
+        "notice the failure",
+        () -> !status().datanodes().stream().allMatch(ClusterStatus.DatanodeInfo::up));
+  }
+
   @Override
   public void awaitRepair(long killed) throws IOException, InterruptedException {
-    await(
-        "repair",
-        () -> {
-          var status = status();
-          return !status.datanodes().stream().allMatch(ClusterStatus.DatanodeInfo::up)
-              && status.healing().degraded() == 0;
-        });
+    await("repair", () -> status().healing().degraded() == 0);
   }
 
   @Override

@@ -1,17 +1,11 @@
 package io.lumeo.benchmarks.cluster;
 
-import static java.util.Objects.requireNonNull;
-
 import io.lumeo.benchmarks.BenchmarkProgressLog;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
-import io.lumeo.benchmarks.BenchmarkSubprocess;
-import io.lumeo.benchmarks.DirectoryCleaner;
 import io.lumeo.benchmarks.FioProcess;
-import io.lumeo.cluster.node.ClusterAdminDirectory;
+import io.lumeo.benchmarks.cluster.ModeledDiskCluster.ModeledDisk;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -19,15 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /// Compares the hot set of a thin volume with a pinned volume. Each of two datanodes has a modeled
 /// SSD and a modeled hard disk. The hot set is half the tier, and starts on the hard disks. Needs
 /// root and 10 GiB of memory.
-public final class TierBenchmark implements AutoCloseable {
+public final class TierBenchmark {
   private static final int ROUNDS = Integer.getInteger("rounds", 3);
   private static final Duration IDLE = Duration.ofSeconds(Long.getLong("idleSeconds", 660));
   private static final int TIER_MIB = 1024;
@@ -46,73 +38,21 @@ public final class TierBenchmark implements AutoCloseable {
   private static final List<String> WRITES =
       List.of("--rw=randwrite", "--fsync=1", "--numjobs=8", "--group_reporting");
 
-  private final Path root;
-  private final Path directory = Files.createTempDirectory(Path.of("/dev/shm"), "lumeo-tiers");
-  private final LocalCluster layout =
-      LocalCluster.create(
-          new ClusterAdminDirectory(directory),
-          new LocalCluster.ClusterTopology(1, 2, 1, LocalCluster.randomLoopback()));
-  private final List<Path> disks = new ArrayList<>();
-  private final List<BenchmarkSubprocess> nodes = new ArrayList<>();
+  private final ModeledDiskCluster cluster;
+  private final LocalCluster layout;
 
-  private TierBenchmark(Path root) throws IOException {
-    this.root = root;
+  private TierBenchmark(ModeledDiskCluster cluster) {
+    this.cluster = cluster;
+    this.layout = cluster.layout();
   }
 
   /// Takes about 18 minutes, of which 11 are idle.
   public static List<BenchmarkResult> run(Path root) throws IOException, InterruptedException {
-    try (var benchmark = new TierBenchmark(root)) {
-      benchmark.start();
-      return benchmark.measure();
+    try (var cluster = new ModeledDiskCluster(root, 2)) {
+      cluster.start(
+          List.of(new ModeledDisk("ssd", 2, TIER_MIB), new ModeledDisk("hdd", 2, HARD_DISK_MIB)));
+      return new TierBenchmark(cluster).measure();
     }
-  }
-
-  @Override
-  public void close() throws IOException {
-    for (var node : nodes) {
-      node.close();
-    }
-    try {
-      for (var disk : disks) {
-        BenchmarkSubprocess.run(rig(), "down", disk.toString());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted; remove the modeled disks in " + directory, e);
-    }
-    DirectoryCleaner.delete(directory);
-  }
-
-  private void start() throws IOException, InterruptedException {
-    for (var node : layout.nodes()) {
-      if (node.role() instanceof NodeConfiguration.DatanodeConfig) {
-        var file = Path.of(layout.arguments(node).getLast());
-        var keys =
-            new LinkedHashMap<Object, Object>(
-                (Map<?, ?>) requireNonNull(Json.read(Files.readAllBytes(file))));
-        keys.put("disks", List.of(disk(node, "ssd", TIER_MIB), disk(node, "hdd", HARD_DISK_MIB)));
-        Files.writeString(file, Json.writePretty(keys));
-      }
-      var command = Stream.concat(Stream.of(lumeo()), layout.arguments(node).stream()).toList();
-      nodes.add(BenchmarkSubprocess.launch(directory.resolve(node.id() + ".log"), command));
-    }
-    layout.awaitReady(Duration.ofMinutes(3), () -> true);
-  }
-
-  private Map<String, Object> disk(NodeConfiguration node, String profile, long mib)
-      throws IOException, InterruptedException {
-    var model = directory.resolve(node.id() + "-" + profile);
-    disks.add(model);
-    BenchmarkSubprocess.run(rig(), "up", model.toString(), profile, "ext4", "2");
-    return Map.of(
-        "name",
-        profile,
-        "path",
-        model.resolve("mnt/store").toString(),
-        "capacity",
-        mib + "MiB",
-        "performance",
-        profile.equals("ssd"));
   }
 
   private List<BenchmarkResult> measure() throws IOException, InterruptedException {
@@ -121,7 +61,7 @@ public final class TierBenchmark implements AutoCloseable {
     var yesterday = new ArrayList<>(WRITES);
     yesterday.add("--offset=%dM".formatted(VOLUME_MIB - HOT_MIB));
     runUntilSettled(yesterday);
-    nodes.getFirst().runFor(IDLE);
+    cluster.runFor(IDLE);
 
     long began = System.nanoTime();
     double slow = rate("thin", HOT_MIB, WRITES, 2);
@@ -137,8 +77,7 @@ public final class TierBenchmark implements AutoCloseable {
     results.add(compare("flushed 4 KiB writes", WRITES));
     results.add(compare("4 KiB reads, cold cache", READS));
     for (var volume : List.of("thin", "pinned")) {
-      BenchmarkSubprocess.run(
-          lumeo(), "snapshot", "create", volume + "@hourly", "--dir=" + directory);
+      cluster.run("snapshot", "create", volume + "@hourly");
     }
     results.add(compare("4 KiB reads after a snapshot, cold cache", READS));
     return results;
@@ -162,8 +101,7 @@ public final class TierBenchmark implements AutoCloseable {
 
   private void create(String volume, int mib, String options)
       throws IOException, InterruptedException {
-    BenchmarkSubprocess.run(
-        lumeo(), "volume", "create", volume, mib + "M", "-O", options, "--dir=" + directory);
+    cluster.run("volume", "create", volume, mib + "M", "-O", options);
     var fill = fio(volume, List.of("--rw=write", "--bs=1M", "--iodepth=8", "--end_fsync=1"));
     BenchmarkProgressLog.print(
         "%s: %,.0f MiB/s".formatted(volume, FioProcess.run(fill).perSecond()));
@@ -206,13 +144,5 @@ public final class TierBenchmark implements AutoCloseable {
     var uri = LocalCluster.nbdUri(layout.nbdSockets().firstEntry().getValue(), volume);
     var command = Stream.of("fio", "--ioengine=nbd", "--uri=" + uri, "--name=job", "--thread");
     return Stream.concat(command, options.stream()).toList();
-  }
-
-  private String lumeo() {
-    return root.resolve("bin/lumeo").toString();
-  }
-
-  private String rig() {
-    return root.resolve("quality/rig/modeled-disk").toString();
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.benchmarks.measurement.BenchmarkCase;
 /// a JVM sooner. The cases from `START` on use a new cluster; the last ones kill nodes, which are
 /// not restarted.
 enum VolumeBenchmarkCase implements BenchmarkCase {
+  FIRST_GIB("first GiB after a start, beside a warm peer", Kind.ONCE, "%,.0f MiB/s"),
   STREAM_WRITE("512 MiB streamed and flushed", Kind.THROUGHPUT, "%,.0f MiB/s"),
   STREAM_READ("512 MiB read as a stream", Kind.THROUGHPUT, "%,.0f MiB/s"),
   STREAM_OVERWRITE("512 MiB overwritten and flushed", Kind.THROUGHPUT, "%,.0f MiB/s"),
@@ -28,6 +29,7 @@ enum VolumeBenchmarkCase implements BenchmarkCase {
   SNAPSHOT("snapshot of a full volume", Kind.TIME, "%,.1f ms"),
   CLONE("clone of a full volume", Kind.TIME, "%,.1f ms"),
   REPAIR("1 GiB whole again after a datanode is killed", Kind.ONCE, "%,.1f s"),
+  REPAIR_AFTER_DETECTION("1 GiB whole again, without the detection", Kind.ONCE, "%,.1f s"),
   LEADER_KILLED("longest pause, leader killed, overwriting", Kind.ONCE, "%,.0f ms"),
   LEADER_KILLED_GROWING(
       "longest pause, leader killed, entering new extents", Kind.ONCE, "%,.0f ms"),

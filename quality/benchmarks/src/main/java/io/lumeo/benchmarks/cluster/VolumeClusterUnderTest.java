@@ -13,6 +13,9 @@ public interface VolumeClusterUnderTest extends Closeable {
   /// Creates the cluster and waits until it is ready.
   Duration start() throws IOException, InterruptedException;
 
+  /// Whether this is another product than Lumeo.
+  boolean isPeer();
+
   void create(String volume, long sizeBytes) throws IOException, InterruptedException;
 
   void delete(String volume) throws IOException, InterruptedException;
@@ -49,6 +52,10 @@ public interface VolumeClusterUnderTest extends Closeable {
 
   /// Returns the PID of the running datanode with the most data.
   long fullestDatanode() throws IOException, InterruptedException;
+
+  /// Waits until the cluster notices that a datanode was killed. A peer does not wait, because
+  /// [#awaitRepair] tells it.
+  default void awaitDetection() throws IOException, InterruptedException {}
 
   /// Waits until all data of a killed datanode has three replicas again.
   void awaitRepair(long killed) throws IOException, InterruptedException;

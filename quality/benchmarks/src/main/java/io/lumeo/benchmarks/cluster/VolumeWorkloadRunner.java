@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the volume benchmark cases as fio jobs, identically for every cluster.
 final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchmarkCase> {
@@ -40,6 +41,9 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
   private int snapshots;
   private int clones;
   private double growingPauseMillis;
+  private @Nullable RepairTime repairTime;
+
+  private record RepairTime(double totalSeconds, double afterDetectionSeconds) {}
 
   VolumeWorkloadRunner(VolumeClusterUnderTest cluster) {
     this.cluster = cluster;
@@ -52,13 +56,16 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
 
   @Override
   public void prepare(VolumeBenchmarkCase row) throws IOException, InterruptedException {
-    if (row == VolumeBenchmarkCase.START) {
+    boolean isFirstGib = row == VolumeBenchmarkCase.FIRST_GIB;
+    if (row == VolumeBenchmarkCase.START || (isFirstGib && !cluster.isPeer())) {
       return;
     }
     if (!started) {
       start();
     }
-    if (row != VolumeBenchmarkCase.STREAM_WRITE) {
+    if (isFirstGib) {
+      streamToNewVolume(FULL_BYTES);
+    } else if (row != VolumeBenchmarkCase.STREAM_WRITE) {
       while (!streamed.isEmpty()) {
         cluster.delete(streamed.removeFirst());
       }
@@ -69,6 +76,7 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
   @Override
   public BenchmarkSample measure(VolumeBenchmarkCase row) throws IOException, InterruptedException {
     return switch (row) {
+      case FIRST_GIB -> firstGib();
       case STREAM_WRITE -> streamToNewVolume();
       case STREAM_READ -> sample(stream(FULL, "read", STREAM_BYTES));
       case STREAM_OVERWRITE -> streamOverData();
@@ -90,7 +98,8 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
       case SNAPSHOT -> BenchmarkSample.of(millis(snapshot(FULL)));
       case CLONE ->
           BenchmarkSample.of(millis(cluster.clone(FULL, "snapshot-0", "clone-" + clones++)));
-      case REPAIR -> BenchmarkSample.of(repair());
+      case REPAIR -> BenchmarkSample.of(repair().totalSeconds());
+      case REPAIR_AFTER_DETECTION -> BenchmarkSample.of(repair().afterDetectionSeconds());
       case LEADER_KILLED -> BenchmarkSample.of(killLeader());
       case LEADER_KILLED_GROWING -> BenchmarkSample.of(growingPauseMillis);
       case DATANODE_KILLED ->
@@ -113,11 +122,23 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     return cluster.snapshot(volume, "snapshot-" + snapshots++);
   }
 
+  /// Lumeo starts only now, so that it does not warm up while the peers are prepared.
+  private BenchmarkSample firstGib() throws IOException, InterruptedException {
+    if (!started) {
+      start();
+    }
+    return BenchmarkSample.of(streamToNewVolume(FULL_BYTES).value());
+  }
+
   private BenchmarkSample streamToNewVolume() throws IOException, InterruptedException {
+    return streamToNewVolume(STREAM_BYTES);
+  }
+
+  private BenchmarkSample streamToNewVolume(long bytes) throws IOException, InterruptedException {
     var volume = "stream-" + streamed.size();
-    cluster.create(volume, STREAM_BYTES);
+    cluster.create(volume, bytes);
     streamed.add(volume);
-    return sample(stream(volume, "write", STREAM_BYTES));
+    return sample(stream(volume, "write", bytes));
   }
 
   private BenchmarkSample streamOverData() throws IOException, InterruptedException {
@@ -155,7 +176,7 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
 
   /// Returns a job of 1 MiB requests, whose time includes the final flush.
   private List<String> stream(String volume, String direction, long bytes) {
-    return job(volume, bytes, "--rw=" + direction, "--bs=1M", "--iodepth=16", "--end_fsync=1");
+    return job(volume, bytes, "--rw=" + direction, "--bs=1M", "--iodepth=8", "--end_fsync=1");
   }
 
   /// Uses a volume of its own, so that the other cases write to unshared blocks.
@@ -181,12 +202,19 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     return BenchmarkSample.of(cluster.nodes(), () -> FioProcess.run(job));
   }
 
-  private double repair() throws IOException, InterruptedException {
-    long victim = cluster.fullestDatanode();
-    long began = System.nanoTime();
-    kill(victim);
-    cluster.awaitRepair(victim);
-    return (System.nanoTime() - began) / 1e9;
+  /// Two cases share one repair.
+  private RepairTime repair() throws IOException, InterruptedException {
+    if (repairTime == null) {
+      long victim = cluster.fullestDatanode();
+      long killed = System.nanoTime();
+      kill(victim);
+      cluster.awaitDetection();
+      long detected = System.nanoTime();
+      cluster.awaitRepair(victim);
+      long repaired = System.nanoTime();
+      repairTime = new RepairTime((repaired - killed) / 1e9, (repaired - detected) / 1e9);
+    }
+    return repairTime;
   }
 
   /// Three masters tolerate only one failure, so two cases share one leader kill.

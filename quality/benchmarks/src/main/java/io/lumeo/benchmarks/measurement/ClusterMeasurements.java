@@ -43,6 +43,13 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
   /// @param target maps the name of a peer to the target
   public List<BenchmarkResult> measure(Function<String, Target> target)
       throws IOException, InterruptedException {
+    return measure(target, _ -> new Target.None());
+  }
+
+  /// Measures like [#measure(Function)], with targets for the ratios of the CPU times too.
+  public List<BenchmarkResult> measure(
+      Function<String, Target> target, Function<String, Target> cpuTarget)
+      throws IOException, InterruptedException {
     measureAll();
     var results = new ArrayList<BenchmarkResult>();
     ourMedian()
@@ -53,7 +60,7 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
           peers.stream()
               .map(ClusterBenchmarkTarget::name)
               .filter(peer -> hasCpuTime(ours) && hasCpuTime(peer))
-              .forEach(peer -> results.add(cpuTime(peer)));
+              .forEach(peer -> results.add(cpuTime(peer, cpuTarget.apply(peer))));
           Optional.ofNullable(warmUps.get(ours))
               .ifPresent(warmUp -> results.add(warmUp.result(row.title(), median, row::text)));
         });
@@ -125,13 +132,13 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
         && !values(system, BenchmarkSample::cpuSeconds).getFirst().isNaN();
   }
 
-  private BenchmarkResult cpuTime(String peer) {
+  private BenchmarkResult cpuTime(String peer, Target target) {
     return BenchmarkResult.ratio(
         row.title() + ", CPU time : " + peer,
         values(ours, BenchmarkSample::cpuSeconds),
         values(peer, BenchmarkSample::cpuSeconds),
         this::cpuText,
-        new Target.None());
+        target);
   }
 
   private String cpuText(double seconds) {

@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 /// A bar chart of one part's rates, relative to one peer.
 ///
 /// @param peer the peer's name in the results
-record BenchmarkChart(String part, String peer, String title) {
+/// @param image names the file
+record BenchmarkChart(String part, String peer, String title, String image) {
   // The layout, in pixels. The axis is logarithmic.
   private static final int WIDTH = 1000;
   private static final int ROW_HEIGHT = 24;
@@ -20,8 +21,12 @@ record BenchmarkChart(String part, String peer, String title) {
   /// Excludes the results for which less is better.
   private static final Pattern COST = Pattern.compile("CPU time|memory");
 
+  BenchmarkChart(String part, String peer, String title) {
+    this(part, peer, title, part);
+  }
+
   String file() {
-    return "images/benchmark-" + part + ".svg";
+    return "images/benchmark-" + image + ".svg";
   }
 
   List<BenchmarkResult> rates(BenchmarkRun run) {

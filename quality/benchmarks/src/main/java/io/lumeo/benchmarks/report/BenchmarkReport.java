@@ -19,7 +19,21 @@ public record BenchmarkReport(Path docs) {
           new BenchmarkChart(
               "cluster-volumes", "Ceph, secure", "Cluster volumes, compared with encrypted Ceph"),
           new BenchmarkChart("cluster-s3", "MinIO", "S3, compared with MinIO"),
+          new BenchmarkChart(
+              "cluster-s3", "SeaweedFS", "S3, compared with SeaweedFS", "cluster-s3-seaweedfs"),
           new BenchmarkChart("cluster-files", "HDFS", "Files, compared with HDFS"));
+
+  private record Table(String part, String title) {}
+
+  /// The tables that follow the charts.
+  private static final List<Table> TABLES =
+      List.of(
+          new Table(
+              "cluster-clients", "The upload command and the mount, compared with rclone on MinIO"),
+          new Table("cluster-scaling", "Six datanodes, compared with three"),
+          new Table("cluster-commits", "A volume beside uploads"),
+          new Table("cluster-fill", "A bucket that fills"),
+          new Table("mounted", "Mounted volumes"));
 
   private static final String INTRODUCTION =
       """
@@ -52,9 +66,11 @@ public record BenchmarkReport(Path docs) {
     for (var chart : CHARTS) {
       page.append(writeChart(chart, runs));
     }
-    runs.stream()
-        .filter(run -> run.part().equals("mounted"))
-        .forEach(run -> page.append(table("Mounted volumes", run)));
+    for (var table : TABLES) {
+      runs.stream()
+          .filter(run -> run.part().equals(table.part()))
+          .forEach(run -> page.append(table(table.title(), run)));
+    }
     page.append(index(runs));
     Files.writeString(docs.resolve("benchmarks.md"), page);
   }

@@ -2,6 +2,7 @@ package io.lumeo.benchmarks.s3;
 
 import io.lumeo.benchmarks.cluster.LumeoBenchmarkCluster;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 
 /// The S3 gateway of `lumeo cluster up`.
@@ -14,9 +15,18 @@ record LumeoS3Cluster(LumeoBenchmarkCluster cluster) implements S3ClusterUnderTe
   @Override
   public Endpoint start() throws IOException, InterruptedException {
     cluster.start();
-    var variables = cluster.run("access-key", "create", "benchmark");
-    var key = variables.lines().map(line -> line.substring(line.indexOf('=') + 1)).toList();
-    return new Endpoint(cluster.s3Url(), key.getFirst(), key.getLast());
+    return Endpoint.of(cluster.s3Url(), cluster.run("access-key", "create", "benchmark"));
+  }
+
+  @Override
+  public List<String> uploadCommand(Endpoint endpoint, Path file, String key) {
+    return cluster.command(
+        "client", "upload", file.toString(), S3BenchmarkClient.BUCKET + "/" + key);
+  }
+
+  @Override
+  public List<String> mountCommand(Endpoint endpoint, Path directory) {
+    return cluster.command("client", "mount", directory.toString(), S3BenchmarkClient.BUCKET + "/");
   }
 
   @Override

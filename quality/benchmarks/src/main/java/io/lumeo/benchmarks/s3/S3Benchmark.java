@@ -15,6 +15,7 @@ import java.util.List;
 /// alternate on each case.
 public final class S3Benchmark {
   private static final String MINIO = "MinIO";
+  private static final double OF_SEAWEEDFS = 0.7;
 
   private S3Benchmark() {}
 
@@ -24,12 +25,14 @@ public final class S3Benchmark {
     try (var clusters = new ClusterSelection<S3BenchmarkCase>(scratch)) {
       clusters.add(
           "lumeo",
-          home -> new S3WorkloadRunner(new LumeoS3Cluster(new LumeoBenchmarkCluster(root, home))));
+          home ->
+              new S3WorkloadRunner(
+                  root, new LumeoS3Cluster(new LumeoBenchmarkCluster(root, home))));
       clusters.add(
-          "minio", home -> new S3WorkloadRunner(new PeerS3Cluster(root, home, MINIO, 9000)));
+          "minio", home -> new S3WorkloadRunner(root, new PeerS3Cluster(root, home, MINIO, 9000)));
       clusters.add(
           "seaweedfs",
-          home -> new S3WorkloadRunner(new PeerS3Cluster(root, home, "SeaweedFS", 9100)));
+          home -> new S3WorkloadRunner(root, new PeerS3Cluster(root, home, "SeaweedFS", 9100)));
       for (var row : ClusterSelection.cases(EnumSet.allOf(S3BenchmarkCase.class))) {
         var rounds = new ClusterMeasurements<>(row, clusters.targets());
         figures.addAll(rounds.measure(peer -> target(row, peer)));
@@ -39,10 +42,14 @@ public final class S3Benchmark {
   }
 
   private static Target target(S3BenchmarkCase row, String peer) {
-    if (row == S3BenchmarkCase.PUT_FIRST_MINUTE) {
-      return new Target.None();
-    }
-    double ofMinio = row == S3BenchmarkCase.PUT_1 ? 0.6 : 1;
-    return new Target.AtLeast(peer.equals(MINIO) ? ofMinio : 0.7);
+    boolean isMinio = peer.equals(MINIO);
+    return switch (row) {
+      case PUT_FIRST_MINUTE -> new Target.None();
+      case PUT_1 -> new Target.AtLeast(isMinio ? 0.8 : OF_SEAWEEDFS);
+      case PUT_16, GET_1 -> new Target.AtLeast(isMinio ? 1.5 : OF_SEAWEEDFS);
+      case GET_16 -> new Target.AtLeast(isMinio ? 2 : OF_SEAWEEDFS);
+      case LIST, PUT_LARGE, GET_LARGE, RCLONE_SYNC ->
+          new Target.AtLeast(isMinio ? 1 : OF_SEAWEEDFS);
+    };
   }
 }

@@ -12,7 +12,8 @@ enum S3BenchmarkCase implements BenchmarkCase {
   GET_1("S3 GET 4 KiB, 1 client", Kind.RATE, "%,.0f/s"),
   LIST("S3 ListObjectsV2", Kind.RATE, "%,.0f keys/s"),
   PUT_LARGE("S3 PUT 16 MiB, 2 clients", Kind.THROUGHPUT, "%,.0f MiB/s"),
-  GET_LARGE("S3 GET 16 MiB, 2 clients", Kind.THROUGHPUT, "%,.0f MiB/s");
+  GET_LARGE("S3 GET 16 MiB, 2 clients", Kind.THROUGHPUT, "%,.0f MiB/s"),
+  RCLONE_SYNC("S3 rclone sync of a source tree", Kind.RATE, "%,.0f files/s");
 
   private final String title;
   private final Kind kind;

@@ -25,7 +25,8 @@ import java.util.Locale;
 /// some of the servers, with which it shares the cores. Requests are signed, but their bodies are
 /// not. Servers accept the signatures for 15 minutes after the client is created. Not thread-safe.
 public final class S3BenchmarkClient implements Closeable {
-  private static final String BUCKET = "/benchmark";
+  static final String BUCKET = "benchmark";
+
   private static final String SIGNED_HEADERS = "host;x-amz-content-sha256;x-amz-date";
   private static final int TIMEOUT_MILLIS = 60_000;
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
@@ -60,18 +61,18 @@ public final class S3BenchmarkClient implements Closeable {
   }
 
   public void createBucket() throws IOException {
-    call("PUT", BUCKET, "", EMPTY);
+    call("PUT", "/" + BUCKET, "", EMPTY);
   }
 
   public void put(String name, ByteBuffer content) throws IOException {
-    call("PUT", BUCKET + "/" + name, "", content);
+    call("PUT", "/" + BUCKET + "/" + name, "", content);
   }
 
   /// Downloads an object.
   ///
   /// @throws IOException if the object differs from the expected content
   public void get(String name, ByteBuffer expected) throws IOException {
-    call("GET", BUCKET + "/" + name, "", EMPTY);
+    call("GET", "/" + BUCKET + "/" + name, "", EMPTY);
     if (expected.mismatch(ByteBuffer.wrap(body, 0, bodyBytes)) >= 0) {
       throw new IOException("object %s differs from the uploaded content".formatted(name));
     }
@@ -82,7 +83,7 @@ public final class S3BenchmarkClient implements Closeable {
     var query = "list-type=2&max-keys=1000&prefix=" + URLEncoder.encode(prefix, ISO_8859_1);
     int count = 0;
     for (var continuation = ""; ; ) {
-      call("GET", BUCKET, continuation + query, EMPTY);
+      call("GET", "/" + BUCKET, continuation + query, EMPTY);
       var page = bodyText();
       for (int at = page.indexOf("<Key>"); at >= 0; at = page.indexOf("<Key>", at + 1)) {
         count++;
