@@ -103,15 +103,18 @@ public final class ExternalTool {
   /// Kills the root last, because it may hold a mount namespace. The last process of a namespace
   /// unmounts its file systems, and a FUSE daemon that does so waits for itself, unkillably.
   static void killTree(ProcessHandle root) {
-    var descendants = root.descendants().toList();
-    descendants.forEach(ProcessHandle::destroyForcibly);
+    killAndAwait(root.descendants().toList());
+    root.descendants().forEach(ProcessHandle::destroyForcibly); // those started meanwhile
+    root.destroyForcibly();
+  }
+
+  private static void killAndAwait(List<ProcessHandle> processes) {
+    processes.forEach(ProcessHandle::destroyForcibly);
     long endNanos = System.nanoTime() + KILL_TIMEOUT.toNanos();
-    while (descendants.stream().anyMatch(ProcessHandle::isAlive)
+    while (processes.stream().anyMatch(ProcessHandle::isAlive)
         && System.nanoTime() - endNanos < 0) {
       LockSupport.parkNanos(Background.LOOK_AGAIN.toNanos());
     }
-    root.descendants().forEach(ProcessHandle::destroyForcibly); // those started meanwhile
-    root.destroyForcibly();
   }
 
   /// Starts the program in the background. It runs until it exits or is closed.
@@ -197,10 +200,13 @@ public final class ExternalTool {
       awaitEnd();
     }
 
-    /// Kills the process if it is still running.
+    /// Kills the process and its descendants, so that none writes to a directory that the test then
+    /// deletes. The process goes first, because a supervisor would restart the others.
     @Override
     public void close() {
+      var descendants = process.descendants().toList();
       kill();
+      killAndAwait(descendants);
       try {
         Files.deleteIfExists(output);
       } catch (IOException failure) {

@@ -68,6 +68,17 @@ class ExternalToolTest {
   }
 
   @Test
+  void childrenOfABackgroundProgramHaveEndedWhenItIsClosed() {
+    ProcessHandle child;
+    try (var background = ExternalTool.named("sh").start("-c", "sleep 1000 & echo $!; wait")) {
+      background.await(() -> background.output().endsWith("\n"));
+      child = ProcessHandle.of(Long.parseLong(background.output().strip())).orElseThrow();
+    }
+    // A process that nobody has reaped yet has no command.
+    assertThat(child.info().command()).isEmpty();
+  }
+
+  @Test
   void programRunsInBackground() {
     try (var background = ExternalTool.named("sh").start("-c", "echo up; sleep 1000")) {
       background.await(() -> background.output().equals("up\n"));
