@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.storage.InventoryScope;
-import io.lumeo.storage.naming.SnapshotSelector;
+import io.lumeo.storage.naming.TimeExpression;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -64,7 +64,7 @@ record ScopeSelector(PoolSummary pool, VolumeIndex index, InventoryScope scope) 
     var volumes = index.named(volume).toList();
     var byTime =
         volumes.stream()
-            .filter(_ -> SnapshotSelector.isTime(snapshot))
+            .filter(_ -> TimeExpression.matches(snapshot) && !TimeExpression.isWeekday(snapshot))
             .flatMap(one -> index.derivedFrom(one.uuid()));
     var byName = index.named(snapshot).filter(belongsTo(volume));
     return Stream.concat(volumes.stream(), Stream.concat(byName, byTime));

@@ -2,8 +2,8 @@ package io.lumeo.service;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.SnapshotSelector;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.TimeExpression;
 import io.lumeo.storage.naming.VolumeNameResolver;
 
 /// The address of a volume or snapshot, and which of the two it may name.
@@ -71,7 +71,7 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
       throws StorageException {
     int at = address.path().lastIndexOf('@');
     var word = address.path().substring(at + 1);
-    if (!prompts && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
+    if (!prompts && at >= 0 && TimeExpression.matches(word) && !word.equals(found.name())) {
       throw new StorageException.NotFound(
           ("snapshot %s does not exist, and this command needs an exact name rather than a"
                   + " time; did you mean %s?")

@@ -1,7 +1,7 @@
 package io.lumeo.storage;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.naming.SnapshotSelector;
+import io.lumeo.storage.naming.TimeExpression;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.util.Collection;
@@ -121,7 +121,9 @@ public record InventoryScope(List<String> names, Depth depth, boolean probesCont
 
   private boolean isKnown(String name, VolumeNameResolver resolver) {
     int at = name.lastIndexOf('@');
-    if (at >= 0 && SnapshotSelector.isTime(name.substring(at + 1))) {
+    var selector = name.substring(at + 1);
+    // A weekday is looked up as a name, and selects by time only from the complete inventory.
+    if (at >= 0 && TimeExpression.matches(selector) && !TimeExpression.isWeekday(selector)) {
       return resolver.isVolumeOrSnapshot(name.substring(0, at));
     }
     // The name of a volume in the trash may also list the copies of another system's volume.

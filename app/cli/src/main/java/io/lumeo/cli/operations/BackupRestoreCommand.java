@@ -11,14 +11,11 @@ import io.lumeo.service.backup.MachineRecoveryService;
 import io.lumeo.service.backup.SnapshotCopyDestination;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.TimeExpression;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.ZoneId;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -222,7 +219,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                 access.repository(repository),
                 destination(context, "--all", where),
                 new MachineRecoveryService.RecoveryOptions(
-                    cutoff(), from, adopt, volumesOnly, salvage));
+                    cutoff(context), from, adopt, volumesOnly, salvage));
     if (!options.output().isHumanReadable()) {
       var rows = report.results().stream().map(OperationResultRow::of).toList();
       session
@@ -264,23 +261,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
       Map<String, List<VolumeRange>> lost,
       List<String> nextSteps) {}
 
-  /// The end of the day, or of the second.
-  private Instant cutoff() throws StorageException {
-    if (at == null) {
-      return Instant.MAX;
-    }
-    var zone = ZoneId.systemDefault();
+  private Instant cutoff(LocalServiceContext context) throws StorageException {
     try {
-      return at.contains(":")
-          ? ZonedDateTime.parse(
-                  at.replace(' ', 'T'), DateTimeFormatter.ISO_DATE_TIME.withZone(zone))
-              .toInstant()
-              .plusNanos(at.contains(".") ? 1 : 1_000_000_000)
-          : LocalDate.parse(at).plusDays(1).atStartOfDay(zone).toInstant();
-    } catch (DateTimeParseException _) {
+      return at == null
+          ? Instant.MAX
+          : TimeExpression.end(at, context.now().atZone(ZoneId.systemDefault()));
+    } catch (StorageException.NotFound _) {
       throw new StorageException.InvalidArgument(
-          "invalid time '%s'; write 2026-12-24, 2026-12-24T18:00 or 2026-12-24T17:00:00Z"
-              .formatted(HumanFormat.sanitize(at)));
+          "invalid time '%s'; write tuesday, 2026-12-24, 2026-12-24T18:00 or 2026-12-24T17:00:00Z"
+              .formatted(HumanFormat.sanitize(String.valueOf(at))));
     }
   }
 

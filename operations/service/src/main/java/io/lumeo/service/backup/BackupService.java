@@ -24,6 +24,7 @@ import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.TimeExpression;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Comparator;
@@ -273,6 +274,7 @@ public record BackupService(ServiceContext context) {
     try (var session = options.open(context, "")) {
       var listing = session.list();
       var chosen = find(session, listing, names);
+      requireNoDates(listing, names);
       var catalog = session.catalog().read();
       catalog.checkWritable(session.store().name());
       var pending = catalog.pending();
@@ -353,9 +355,7 @@ public record BackupService(ServiceContext context) {
       ServiceContext context, RepositorySession session, BackupListing listing, String name)
       throws StorageException {
     var catalog = session.catalog().read();
-    var matching =
-        listing.filter(
-            backup -> name.equals(backup.name()) || name.equals(backup.volume() + "@latest"));
+    var matching = listing.candidates(name);
     var own = matching.filter(backup -> catalog.knows(backup.version()));
     if (own.backups().isEmpty()
         || isLocal(context, matching.filter(backup -> !catalog.knows(backup.version())))) {
@@ -376,22 +376,23 @@ public record BackupService(ServiceContext context) {
     return found;
   }
 
-  /// Like [#select], but `@latest` stands neither for a backup with a [VolumeBackup#defect] nor for
-  /// an older one.
+  /// Like [#select], but a time stands neither for a backup with a [VolumeBackup#defect] nor for an
+  /// older one.
   static VolumeBackup selectToRead(ServiceContext context, RepositorySession session, String name)
       throws StorageException {
     var listing = session.list();
     var found = select(context, session, listing, name);
     var defect = found.defect();
-    if (defect.isEmpty() || !name.endsWith("@latest") || name.equals(found.name())) {
+    if (defect.isEmpty() || !isSelectedByTime(found, name)) {
       return found;
     }
     var catalog = session.catalog().read();
     var good =
         listing.filter(one -> one.history().equals(found.history()) && !catalog.isDamaged(one));
     throw new StorageException.Damaged(
-        "the latest backup, %s, %s; specify it by name%s"
+        "the latest backup%s, %s, %s; specify it by name%s"
             .formatted(
+                name.endsWith("@" + TimeExpression.LATEST) ? "" : " at that time",
                 found.name(),
                 defect.get(),
                 VolumeBackup.timeline(good.backups())
@@ -400,6 +401,10 @@ public record BackupService(ServiceContext context) {
                         ", or use the last good one, %s (%s)"
                             .formatted(last.name(), last.shortId()))
                     .orElse("")));
+  }
+
+  private static boolean isSelectedByTime(VolumeBackup found, String name) {
+    return name.contains("@") && !name.equals(found.name());
   }
 
   /// Whether a backup has a snapshot of the default system, although the catalog does not know it.
@@ -433,6 +438,19 @@ public record BackupService(ServiceContext context) {
       }
     }
     return found;
+  }
+
+  /// Backups are often named after days, and a repeated script must not delete another one.
+  private static void requireNoDates(BackupListing listing, List<String> names)
+      throws StorageException {
+    for (var name : names) {
+      if (!name.endsWith("@" + TimeExpression.LATEST)
+          && listing.candidates(name).backups().stream().anyMatch(it -> !it.name().equals(name))) {
+        throw new StorageException.NotFound(
+            "%s has no backup %s, and this command needs a name or an ID rather than a time"
+                .formatted(listing.repository(), name));
+      }
+    }
   }
 
   private static ResticId findClusterBackup(BackupListing listing, ClusterBackupPath path)

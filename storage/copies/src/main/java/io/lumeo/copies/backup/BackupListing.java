@@ -9,7 +9,9 @@ import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.ResticSnapshot;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.naming.TimeExpression;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +64,8 @@ public record BackupListing(
 
   /// Finds a backup.
   ///
-  /// @param name `VOLUME@SNAPSHOT`, `VOLUME@latest`, or the beginning of an ID
+  /// @param name `VOLUME@SNAPSHOT`, `VOLUME@` and a [time][TimeExpression], or the beginning of an
+  ///   ID
   /// @throws NotFound if nothing matches
   /// @throws Refused if several match, as when different volumes have had the name, or if the
   ///   answer depends on a wrong clock
@@ -80,7 +83,7 @@ public record BackupListing(
               .formatted(HumanFormat.sanitize(name), unreadable.values().iterator().next()));
     }
     if (found.isEmpty()) {
-      found = latest(name);
+      found = byTime(name);
     }
     if (found.isEmpty()) {
       throw new NotFound(
@@ -107,20 +110,33 @@ public record BackupListing(
     return found.getFirst();
   }
 
-  /// The newest backup of each volume that has had the name, and of each writer that has diverged.
-  private List<VolumeBackup> latest(String name) throws Refused {
+  /// The backups among which a name selects: those that have it, or else all of its volume if it
+  /// ends with a time.
+  public BackupListing candidates(String name) {
+    var named = filter(backup -> backup.name().equals(name));
+    int at = name.lastIndexOf('@');
+    return named.backups.isEmpty() && at > 0 && TimeExpression.matches(name.substring(at + 1))
+        ? filter(backup -> backup.volume().equals(name.substring(0, at)))
+        : named;
+  }
+
+  /// The newest backup at that time of each volume that has had the name, and of each writer that
+  /// has diverged.
+  private List<VolumeBackup> byTime(String name) throws StorageException {
     var histories =
-        backups.stream()
-            .filter(backup -> name.equals(backup.volume() + "@latest"))
-            .collect(Collectors.groupingBy(VolumeBackup::history));
+        candidates(name).backups.stream().collect(Collectors.groupingBy(VolumeBackup::history));
     var latest = new ArrayList<VolumeBackup>();
     for (var history : histories.values()) {
-      for (var head : BackupVersion.heads(history, VolumeBackup::version)) {
+      var end =
+          TimeExpression.end(
+              name.substring(name.lastIndexOf('@') + 1), listedAt.atZone(ZoneId.systemDefault()));
+      var earlier = history.stream().filter(backup -> backup.takenAt().isBefore(end)).toList();
+      for (var head : BackupVersion.heads(earlier, VolumeBackup::version)) {
         VolumeBackup.timeline(
                 history.stream()
                     .filter(backup -> backup.version().writer().equals(head.version().writer()))
                     .toList())
-            .newestBefore(Instant.MAX, listedAt, VolumeBackup::name)
+            .newestBefore(end, listedAt, VolumeBackup::name)
             .ifPresent(latest::add);
       }
     }

@@ -156,8 +156,10 @@ class VolumeBackupTest {
     var tuesday = it.backUp(it.snapshot("tuesday")).backup();
     var listing = BackupListing.read(it.repository);
     assertThat(listing.find("home@latest")).isEqualTo(tuesday);
+    assertThat(listing.find("home@" + tuesday.takenAt())).isEqualTo(tuesday);
+    assertThatThrownBy(() -> listing.find("home@1999-12-31T23:59")).isInstanceOf(NotFound.class);
     assertThat(listing.find(tuesday.shortId())).isEqualTo(tuesday);
-    assertThatThrownBy(() -> listing.find("home@friday")).isInstanceOf(NotFound.class);
+    assertThatThrownBy(() -> listing.find("home@easter")).isInstanceOf(NotFound.class);
 
     var both =
         new BackupListing(

@@ -8,16 +8,13 @@ import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZonedDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Selects a snapshot by name or by time: `photos@monday`, `photos@latest`, `photos@yesterday`,
-/// `photos@2026-12-24`. A day means the newest snapshot at the end of that day. A real name wins
-/// over a time.
+/// Selects a snapshot by name or by [time][TimeExpression]: `photos@before-upgrade`,
+/// `photos@latest`, `photos@2026-12-24T18:00`. A real name wins over a time.
 ///
 /// [Timeline] decides which snapshot is newer.
 ///
@@ -43,11 +40,15 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     if (named.size() == 1) {
       return named.getFirst();
     }
-    var cutoff = cutoff(selector);
-    if (cutoff.isEmpty()) {
+    if (!TimeExpression.matches(selector)) {
       return names.snapshot(path);
     }
-    var newest = newestBefore(cutoff.get(), volume, all);
+    var cutoff = TimeExpression.end(selector, now);
+    if (TimeExpression.isWeekday(selector)
+        && (names.isInTrash(path) || all.stream().noneMatch(it -> takenAt(it).isBefore(cutoff)))) {
+      return names.snapshot(path); // reports it as a name
+    }
+    var newest = newestBefore(cutoff, volume, all);
     if (newest.tags().contains(VolumeTags.SALVAGED)) {
       throw new StorageException.Damaged(
           "%s is %s, which was salvaged from damaged data; specify that or an older snapshot by name"
@@ -56,17 +57,10 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     return newest;
   }
 
-  /// Whether the text after `@` is a time expression. A snapshot with that name takes precedence.
-  public static boolean isTime(String selector) {
-    return selector.equals("latest") || selector.equals("yesterday") || isDay(selector);
-  }
-
-  private static boolean isDay(String selector) {
-    return selector.matches("\\d{4}-\\d\\d-\\d\\d");
-  }
-
-  /// The volume's readable snapshots.
-  private List<Volume> snapshotsOf(String volume) throws StorageException {
+  /// The readable snapshots of a volume, or else its copies on this system, in no order.
+  ///
+  /// @throws StorageException.Refused if the name is ambiguous
+  public List<Volume> snapshotsOf(String volume) throws StorageException {
     var snapshots =
         names.isVolumeOrSnapshot(volume)
             ? names.inventory().snapshotsOf(names.volumeOrSnapshot(volume).uuid()).stream()
@@ -101,26 +95,6 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
 
   private static Instant takenAt(Volume snapshot) {
     return Objects.requireNonNull(snapshot.createdAt());
-  }
-
-  /// The exclusive upper time bound; empty if the text is not a time expression.
-  private Optional<Instant> cutoff(String selector) throws StorageException {
-    if (selector.equals("latest")) {
-      return Optional.of(Instant.MAX);
-    }
-    if (selector.equals("yesterday")) {
-      return Optional.of(endOf(now.toLocalDate().minusDays(1)));
-    }
-    try {
-      return isDay(selector) ? Optional.of(endOf(LocalDate.parse(selector))) : Optional.empty();
-    } catch (DateTimeParseException e) {
-      throw new StorageException.NotFound(
-          "%s is neither a snapshot nor a valid date; expected YEAR-MONTH-DAY".formatted(selector));
-    }
-  }
-
-  private Instant endOf(LocalDate day) {
-    return day.plusDays(1).atStartOfDay(now.getZone()).toInstant();
   }
 
   private Volume newestBefore(Instant cutoff, String volume, List<Volume> all)

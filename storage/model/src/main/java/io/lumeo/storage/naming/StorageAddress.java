@@ -8,7 +8,7 @@ import java.util.Optional;
 /// `SYSTEM:` alone means the whole system.
 ///
 /// The system ends at the last colon: a directory or an ssh destination may contain colons, and a
-/// name may not.
+/// name may not. The colons of a [time of day][TimeExpression] after `@` do not count.
 ///
 /// @param system a configured name, an ssh destination, `local`, or a directory with a slash in it;
 ///   empty for the default system
@@ -23,7 +23,9 @@ public record StorageAddress(String system, String path) {
     if (text.matches("s3://[^:]*")) {
       return new StorageAddress(text, ""); // a repository as a whole
     }
-    int colon = text.lastIndexOf(':');
+    int at = text.lastIndexOf('@');
+    boolean endsWithTime = at >= 0 && TimeExpression.matches(text.substring(at + 1));
+    int colon = text.lastIndexOf(':', endsWithTime ? at : text.length());
     var address =
         new StorageAddress(text.substring(0, Math.max(0, colon)), text.substring(colon + 1));
     var problem =

@@ -34,6 +34,48 @@ class SnapshotSelectorTest {
   }
 
   @Test
+  void aWeekdayOrATimeOfDayMeansTheNewestSnapshotAtItsEnd() throws StorageException {
+    var first = volume("first", "photos", "2026-03-03T10:00:00Z");
+    var second = volume("second", "photos", "2026-03-10T04:27:30Z");
+    var selector = among(PHOTOS, first, second, MIDNIGHT);
+
+    for (var time :
+        List.of("tuesday", "12:27", "tuesdayT12:27", "yesterday 12:27:30", "2026-03-10T04:27Z")) {
+      assertThat(selector.select("photos@" + time)).as(time).isEqualTo(second);
+    }
+    for (var time :
+        List.of("wednesday", "12:26", "2026-03-10T12:27:29", "2026-03-10T12:27+09:00")) {
+      assertThat(selector.select("photos@" + time)).as(time).isEqualTo(first);
+    }
+    assertThat(selector.select("photos@8:00")).isEqualTo(MIDNIGHT);
+    assertThat(selector.select("photos@today")).isEqualTo(MIDNIGHT);
+    for (var time : List.of("25:00", "2026-03-10T12:2", "todayT12:", "12:00+99")) {
+      assertThatThrownBy(() -> selector.select("photos@" + time))
+          .hasMessageContaining("neither a snapshot nor a valid date or time");
+    }
+  }
+
+  @Test
+  void aDeletedSnapshotNamedAfterAWeekdayIsNotReplacedByAnother() {
+    var trashed = volume("gone", "photos", "2026-03-10T00:00:00Z", VolumeTags.trash("tuesday"));
+
+    assertThatThrownBy(() -> among(PHOTOS, MONDAY, trashed).select("photos@tuesday"))
+        .hasMessageContaining("is in the trash");
+  }
+
+  @Test
+  void theColonsOfATimeDoNotEndASystem() {
+    for (var system :
+        List.of("", "./pool", "me@host", "me@host:/srv/pool", "ssh://me@host:2222/srv/pool")) {
+      for (var path :
+          List.of("v", "v@s", "v@12:27", "v@2027-01-05T12:27:30+01:00", "v@2027-01-05T12:2")) {
+        var address = new StorageAddress(system, path);
+        assertThat(StorageAddress.parse(address.toString())).isEqualTo(address);
+      }
+    }
+  }
+
+  @Test
   void aDateInTheFutureIsOverruledByTheSequenceOrRefused() throws StorageException {
     var future = volume("future", "photos", "2027-04-15T00:00:00Z");
     var ordered = among(PHOTOS, numbered(future, 1), numbered(MONDAY, 2));
