@@ -6,7 +6,7 @@ import java.util.List;
 /// A byte range of a volume.
 public record VolumeRange(long offset, long lengthBytes) {
 
-  /// The largest batch: the unit of verification and retransmission.
+  /// The largest batch: the unit of verification.
   public static final long BATCH_BYTES = 1L << 30;
 
   /// The maximum number of extents per batch, which a host maps as one temporary device.
@@ -93,6 +93,21 @@ public record VolumeRange(long offset, long lengthBytes) {
     var all = new ArrayList<>(first);
     all.addAll(subtract(second, first));
     return normalize(all, Long.MAX_VALUE);
+  }
+
+  /// The parts of ranges that lie between two positions in their concatenation.
+  public static List<VolumeRange> slice(List<VolumeRange> extents, long from, long to) {
+    var parts = new ArrayList<VolumeRange>();
+    long position = 0;
+    for (var extent : extents) {
+      long begin = Math.max(from - position, 0);
+      long end = Math.min(to - position, extent.lengthBytes);
+      if (begin < end) {
+        parts.add(new VolumeRange(extent.offset + begin, end - begin));
+      }
+      position += extent.lengthBytes;
+    }
+    return parts;
   }
 
   /// Splits ranges into the batches in which a transfer opens them.
