@@ -67,6 +67,10 @@
       <groupId>io.lumeo</groupId>
       <artifactId>tuning</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+    </dependency>
     <!-- Found as a service provider. -->
     <dependency>
       <groupId>io.lumeo</groupId>

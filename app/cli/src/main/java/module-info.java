@@ -12,6 +12,7 @@ module io.lumeo.cli {
   exports io.lumeo.cli.lvm;
   exports io.lumeo.cli.operations;
   exports io.lumeo.cli.pools;
+  exports io.lumeo.cli.replica;
   exports io.lumeo.cli.storage;
 
   opens io.lumeo.cli to
@@ -23,6 +24,8 @@ module io.lumeo.cli {
   opens io.lumeo.cli.operations to
       info.picocli;
   opens io.lumeo.cli.pools to
+      info.picocli;
+  opens io.lumeo.cli.replica to
       info.picocli;
   opens io.lumeo.cli.storage to
       info.picocli;

@@ -134,6 +134,8 @@ record CommandSyntax(String template, Selectors selectors, boolean needsRoot) {
       case LIST_MIGRATIONS -> Selectors.CONFIGURATION.of("migration list");
       case FINISH_MIGRATION -> Selectors.CONFIGURATION.of("migration finish {name}");
       case CANCEL_MIGRATION -> Selectors.CONFIGURATION.of("migration cancel {name}");
+      case LIST_REPLICAS -> Selectors.HOST.of("replica list --system {host}");
+      case FAIL_BACK -> Selectors.HOST.of("replica failback {name} {target|TARGET}");
       case LIST_AUDIT_LOG -> Selectors.CONFIGURATION.of("audit list --actor {actor} --verb {verb}");
       case VERIFY_AUDIT_LOG -> Selectors.CONFIGURATION.of("audit verify");
       case CHECK_CONFIG -> Selectors.CONFIGURATION.of("config check --config {file}");

@@ -112,6 +112,16 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
     return PrefetchingCommandRunner.runBatch(this, sudo, commands, this::runRemotely);
   }
 
+  /// Starts a remote program whose standard streams are those of the result. It has a connection of
+  /// its own, so that its data delays no command, and a key that is restricted to it can be used.
+  public Process start(List<String> command) throws IOException {
+    var line = sshLine(List.of("ControlMaster=no", "ControlPath=none"));
+    var arguments = new ArrayList<>(sudo ? List.of("sudo", "-n") : List.<String>of());
+    arguments.addAll(command);
+    line.add(ShellQuoter.commandLine(arguments));
+    return new ProcessBuilder(line).start();
+  }
+
   private CommandResult runRemotely(RemoteCommandTimeoutWrapper wrapper, List<String> arguments)
       throws HostCommandException, InterruptedException {
     var line = sshLine();
@@ -129,10 +139,18 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
     return all;
   }
 
-  /// The `ssh` command line without the remote command. These options override the user's
-  /// configuration, so only essential ones are set.
+  /// The `ssh` command line for the shared connection, without the remote command.
   private List<String> sshLine() {
     createDirectory();
+    return sshLine(
+        List.of(
+            "ControlMaster=auto",
+            "ControlPersist=120",
+            "ControlPath=\"" + directory.toString().replace("%", "%%") + "/%C\""));
+  }
+
+  /// These options override the user's configuration, so only essential ones are set.
+  private List<String> sshLine(List<String> sharing) {
     var line = new ArrayList<>(List.of("ssh", "-T", "-x"));
     line.addAll(options);
     option(line, "BatchMode=yes");
@@ -141,9 +159,7 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
     option(line, "ServerAliveCountMax=3");
     option(line, "ClearAllForwardings=yes");
     option(line, "RemoteCommand=none");
-    option(line, "ControlMaster=auto");
-    option(line, "ControlPersist=120");
-    option(line, "ControlPath=\"" + directory.toString().replace("%", "%%") + "/%C\"");
+    sharing.forEach(setting -> option(line, setting));
     line.add("--");
     line.add(destination);
     return line;

@@ -84,6 +84,8 @@ public enum RemedyAction {
   LIST_MIGRATIONS,
   FINISH_MIGRATION("name"),
   CANCEL_MIGRATION("name"),
+  LIST_REPLICAS("host"),
+  FAIL_BACK("name", "target"),
   LIST_AUDIT_LOG("actor", "verb"),
   VERIFY_AUDIT_LOG,
   CHECK_CONFIG("file"),

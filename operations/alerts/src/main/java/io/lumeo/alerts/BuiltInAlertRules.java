@@ -287,6 +287,15 @@ public final class BuiltInAlertRules {
                       "If no snapshots were created, fix the snapshot policy first;"
                           + " otherwise check why replication fails or is slow."),
                   RemedyAction.LIST_AUDIT_LOG.of("", "snapshot.copy").readOnly());
+      case RECEIVED_COPY_OLD ->
+          new RuleBuilder(new Age(Metric.RECEIVED_UP_TO_TIMESTAMP_SECONDS), SECONDS)
+              .above(warning(2 * DAY))
+              .minutes(0, 0)
+              .remedies(
+                  RemedyAction.LIST_REPLICAS.of("{host}").readOnly(),
+                  manual(
+                      "Check the sender's alerts. If the volume is gone for good, delete its"
+                          + " copies."));
       case BACKUP_FAILED ->
           new RuleBuilder(new Gauge(Metric.BACKUP_FAILED), FLAG)
               .above(warning(1))

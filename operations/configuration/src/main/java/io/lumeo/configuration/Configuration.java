@@ -16,7 +16,9 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.configuration.settings.ScrubSettings;
+import io.lumeo.configuration.settings.SenderSettings;
 import io.lumeo.configuration.settings.ServerSettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.configuration.settings.StateDatabaseSettings;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.configuration.settings.TrimSettings;
@@ -29,10 +31,12 @@ import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -50,6 +54,7 @@ public record Configuration(
     List<HostSettings> hosts,
     List<RepositorySettings> repositories,
     List<PolicySettings> policies,
+    List<SenderSettings> senders,
     TrashSettings trash,
     ScrubSettings scrub,
     List<GrowthSettings> growth,
@@ -81,6 +86,8 @@ public record Configuration(
           .list("hosts", HostSettings.SHAPE, "the storage systems to manage")
           .list("repositories", RepositorySettings.SECTION, "named backup repositories")
           .list("policies", PolicySettings.SECTION, "snapshot policies")
+          .list(
+              "senders", SenderSettings.SECTION, "machines that may add copies of their snapshots")
           .section(
               "trash",
               TrashSettings.SECTION,
@@ -149,12 +156,15 @@ public record Configuration(
     return defaults.with().state(state).audit(audit).metrics(new MetricsSettings(0)).build();
   }
 
-  /// All owners of snapshots: the policies, and the derived policies of their copies.
+  /// All owners of snapshots: the policies, and the derived policies of their copies and of the
+  /// senders.
   public List<PolicySettings> policiesAndCopies() {
-    return policies.stream()
-        .flatMap(
-            policy -> Stream.concat(Stream.of(policy), policy.copies().stream().map(policy::of)))
-        .toList();
+    return withDerivedPolicies(_ -> true);
+  }
+
+  /// The sender with this name.
+  public Optional<SenderSettings> sender(String name) {
+    return senders.stream().filter(sender -> sender.name().equals(name)).findFirst();
   }
 
   /// The named repositories, followed by those that only a policy defines. Two policies may use one
@@ -194,14 +204,17 @@ public record Configuration(
 
   /// The policies, and the derived policies of the copies that a host receives.
   public List<PolicySettings> policiesOn(String host) {
-    return policies.stream()
-        .flatMap(policy ->
-            Stream.concat(
-                Stream.of(policy),
-                policy.copies().stream()
-                    .filter(copies -> copies.to().equals(host))
-                    .map(policy::of)))
-        .toList();
+    return withDerivedPolicies(copies -> copies.to().equals(host));
+  }
+
+  private List<PolicySettings> withDerivedPolicies(Predicate<SnapshotCopySettings> isIncluded) {
+    var all = new ArrayList<PolicySettings>();
+    for (var policy : policies) {
+      all.add(policy);
+      policy.copies().stream().filter(isIncluded).map(policy::of).forEach(all::add);
+    }
+    senders.forEach(sender -> all.add(sender.policy()));
+    return List.copyOf(all);
   }
 
   /// Returns the location of the state database.

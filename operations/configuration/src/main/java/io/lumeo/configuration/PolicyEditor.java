@@ -2,6 +2,7 @@ package io.lumeo.configuration;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.Glob;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.RetentionConfigSection;
@@ -194,6 +195,50 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
                   : List.of()));
     }
     return policies().set(id, keys);
+  }
+
+  /// The files in which a policy replicates to a host.
+  ///
+  /// @param pool empty if the host has only one
+  /// @param retention values by their keys under `retention:`; empty for the defaults
+  /// @throws StorageException if the policy does not exist or replicates there already
+  public List<ConfigSourceFile> addCopies(
+      String id, HostSettings to, Optional<String> pool, Map<String, Object> retention)
+      throws StorageException {
+    if (configuration.policy(id).copies().stream().anyMatch(it -> it.to().equals(to.name()))) {
+      throw new StorageException.AlreadyExists(
+          "policy '%s' already replicates to %s".formatted(id, to.name()));
+    }
+    var entry = new LinkedHashMap<String, Object>(Map.of("to", to.name()));
+    pool.ifPresent(name -> entry.put("pool", name));
+    if (!retention.isEmpty()) {
+      entry.put("retention", RetentionConfigSection.only(retention));
+    }
+    var all = copiesOf(id);
+    all.add(entry);
+    var edited = policies().set(id, Map.of("copies", all));
+    return configuration.hosts().contains(to)
+        ? edited
+        : new ConfigListEditor(edited, "hosts", "name").add(to.keys());
+  }
+
+  /// The files in which a policy no longer replicates to a host. The copies stay.
+  ///
+  /// @throws StorageException if it does not replicate there, or is a migration
+  public List<ConfigSourceFile> removeCopies(String id, String host) throws StorageException {
+    var all = copiesOf(id);
+    if (!all.removeIf(item -> item instanceof Map<?, ?> keys && host.equals(keys.get("to")))) {
+      throw new StorageException.NotFound(
+          "policy '%s' does not replicate to %s".formatted(id, ConfigErrorText.sanitize(host)));
+    }
+    return policies().set(id, Map.of("copies", all));
+  }
+
+  private List<Object> copiesOf(String id) throws StorageException {
+    return new ArrayList<>(
+        policies().get(configuration.policy(id).id(), "copies").orElse(null) instanceof List<?> all
+            ? all
+            : List.of());
   }
 
   /// The files without a policy. Its snapshots are not touched.

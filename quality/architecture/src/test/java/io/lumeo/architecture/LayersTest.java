@@ -304,6 +304,7 @@ class LayersTest {
                       "s3",
                       "storage",
                       "block")),
+              entry("cli.replica", Set.of("cli", "service", "storage")),
               entry("cli.lvm", Set.of("cli", "service", "storage")),
               entry(
                   "cli.operations",
@@ -312,6 +313,7 @@ class LayersTest {
                       "cli.cluster",
                       "cli.lvm",
                       "cli.pools",
+                      "cli.replica",
                       "cli.storage",
                       "service",
                       "agent",

@@ -12,6 +12,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeDamage;
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -121,6 +122,7 @@ public final class SnapshotCopier {
           Optional.empty(),
           new SnapshotDelta(List.of(), List.of()));
     }
+    ReplicaTags.checkNotPromoted(originOf(snapshot), targetInventory);
     for (var incomplete : incompleteCopies(snapshot, pool, targetInventory)) {
       var baseUuid = VolumeTags.copyBaseIn(incomplete.tags());
       var older =
@@ -234,7 +236,7 @@ public final class SnapshotCopier {
         .filter(pair -> !pair.isDiverged() && pair.canBeBaseOf(snapshot));
   }
 
-  /// The snapshot pairs left by a migration of the volume out of that pool.
+  /// The snapshot pairs left by a migration of the volume out of that pool, or by a promotion.
   private static Stream<SnapshotCopyPair> migrationPairs(
       Volume snapshot, String pool, Inventory sourceInventory, Inventory targetInventory) {
     return sourceInventory.snapshotsOf(originOf(snapshot)).stream()

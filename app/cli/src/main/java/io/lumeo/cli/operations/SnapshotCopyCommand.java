@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.replica.ReplicaCommands;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.backup.CopyTargetService;
@@ -30,7 +31,7 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
       paramLabel = "TARGET",
       description =
           "Destination: a directory (a pool is created if needed), a configured system,"
-              + " or HOST:[GROUP/POOL] for a thin pool over SSH.")
+              + " or over SSH, HOST:/DIRECTORY for a pool and HOST:[GROUP/POOL] for LVM.")
   private String target = "";
 
   @Option(
@@ -44,13 +45,20 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
       description = "Replace unreadable data by zeroes instead of failing, and list it.")
   private boolean salvage;
 
+  @Option(names = "--bandwidth", paramLabel = "LIMIT", description = ReplicaCommands.BANDWIDTH)
+  private @Nullable String bandwidth;
+
   SnapshotCopyCommand(CliSession session) {
     super(session);
   }
 
   @Override
   public Integer call() throws IOException {
-    var report = new CopyTargetService(context(false)).copy(address(), target, name, salvage);
+    var copies = new CopyTargetService(context(false));
+    if (bandwidth != null) {
+      copies.limitBandwidth(address(), target, bandwidth);
+    }
+    var report = copies.copy(address(), target, name, salvage);
 
     return print(report.source(), report.copy() == null ? List.of() : restoreHints(report.copy()));
   }

@@ -569,7 +569,7 @@ class OperationsCommandsTest {
     lumeo.fails(3, "no thin pool vg/other to hold copies; it has vg/pool", copy + " here:vg/other");
     lumeo.fails(4, "is already in that pool", copy + " here");
     lumeo.fails(2, "mkfs.ext4 /dev/sdc && ", copy + " /dev/sdc");
-    lumeo.fails(2, "sshfs db1:/srv/backup remote && ", copy + " db1:/srv/backup");
+    lumeo.fails(2, "needs its absolute path", copy + " db1:~/backup");
     lumeo.fails(3, "mount its disk", copy + " " + directory.resolve("unmounted/backup"));
   }
 

@@ -162,7 +162,7 @@ final class AlertEvaluationJob implements PeriodicJob {
 
   private List<MetricSample> observations(Configuration current, Instant now) {
     var seen = new ArrayList<MetricSample>();
-    var policies = new PolicyMetrics(state.runs(), current.policies());
+    var policies = new PolicyMetrics(state.runs(), current);
     var inventories = new HashMap<String, Inventory>();
     for (var host : inputs.monitors().status()) {
       var inventory = host.inventory();
@@ -190,6 +190,7 @@ final class AlertEvaluationJob implements PeriodicJob {
               host.name(), inventories.get(host.name()), state.problems().of(host.name()), now));
     }
     seen.addAll(policies.selections(current.hosts()));
+    SenderMetrics.of(current, inventories.values()).forEach(replica -> seen.add(replica.sample()));
     var hosts = current.hosts().stream().map(HostSettings::name).toList();
     seen.addAll(new AutoExtendRuleSet(current.growth()).selections(hosts, inventories));
     var shortage = state.audit().reserve().shortage();

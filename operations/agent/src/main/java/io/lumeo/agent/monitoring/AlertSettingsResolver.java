@@ -81,6 +81,7 @@ final class AlertSettingsResolver {
       case LATENCY_HIGH -> ofVolumes(rule, Limits::latencySeconds, monitors, inventories);
       case VERIFICATION_OLD -> ofVerifications(rule, configuration);
       case COPY_OLD -> ofCopies(rule, configuration);
+      case RECEIVED_COPY_OLD -> ofSenders(rule, configuration, inventories);
       case BACKUP_OLD -> ofBackups(rule, configuration);
       default -> rule;
     };
@@ -122,6 +123,15 @@ final class AlertSettingsResolver {
       }
     }
     return onEveryHost(rule, ages, configuration);
+  }
+
+  private static AlertRule ofSenders(
+      AlertRule rule, Configuration configuration, List<Inventory> inventories) {
+    var exceptions = new HashMap<SortedMap<String, String>, List<Step>>();
+    for (var replica : SenderMetrics.of(configuration, inventories)) {
+      exceptions.put(replica.labels(), warning(seconds(replica.maximumAge())));
+    }
+    return rule.withOverrides(exceptions);
   }
 
   private static AlertRule ofBackups(AlertRule rule, Configuration configuration) {

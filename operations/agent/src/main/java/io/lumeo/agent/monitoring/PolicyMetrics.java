@@ -11,9 +11,9 @@ import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
-import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -31,16 +31,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Converts the run history of one host's policies to alert observations.
 ///
 /// @param runs which runs were made, and how they ended
-/// @param policies the configured ones
-record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
+record PolicyMetrics(JobRunHistory runs, Configuration configuration) {
   /// How long a run may take before it is overdue.
   static final Duration GRACE = Duration.ofMinutes(10);
 
@@ -73,7 +70,7 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
   ///
   /// @param inventory what is known of the host, or null
   List<PolicyState> states(String host, @Nullable Inventory inventory, Instant now) {
-    return policies.stream()
+    return configuration.policies().stream()
         .filter(PolicySettings::enabled)
         .flatMap(policy ->
             Stream.concat(
@@ -170,7 +167,8 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
       }
     }
     if (inventory != null) {
-      for (var left : RetentionRun.orphanedSnapshots(inventory, ids()).entrySet()) {
+      for (var left :
+          RetentionRun.orphanedSnapshots(inventory, configuration.policyIds()).entrySet()) {
         var labels = Map.of("host", host, "policy", left.getKey());
         seen.add(Metric.SNAPSHOTS_LEFT_BEHIND.of(labels, left.getValue().size()));
       }
@@ -230,15 +228,6 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
     return metric.of(labels, reason.isPresent()).because(reason.orElse(""));
   }
 
-  /// Returns the ids of all snapshot owners; a policy's copies have their own id.
-  private Set<String> ids() {
-    return policies.stream()
-        .flatMap(policy ->
-            Stream.concat(
-                Stream.of(policy.id()), policy.copies().stream().map(SnapshotCopySettings::id)))
-        .collect(Collectors.toUnmodifiableSet());
-  }
-
   /// Whether the latest run did not do all it was for. A run that found nothing verifiable is
   /// neither a failure nor a success.
   private boolean hasFailedToVerify(String policy, String host) {
@@ -254,7 +243,7 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
   /// host it may match was polled.
   List<MetricSample> selections(List<HostSettings> hosts) {
     var seen = new ArrayList<MetricSample>();
-    for (var policy : policies.stream().filter(PolicySettings::enabled).toList()) {
+    for (var policy : configuration.policies().stream().filter(PolicySettings::enabled).toList()) {
       var volumes = 0;
       var isKnown = true;
       for (var host : hosts.stream().map(HostSettings::name).toList()) {

@@ -238,7 +238,7 @@ final class ReportBuilder {
   private HostReport host(String name, HealthOverview statuses) {
     var host = hosts.stream().filter(any -> any.host().equals(name)).findFirst().orElse(null);
     var inventory = host == null ? null : host.inventory();
-    var history = new PolicyMetrics(sources.runs(), configuration.policies());
+    var history = new PolicyMetrics(sources.runs(), configuration);
     var policies =
         history.states(name, inventory, now).stream()
             .map(standing -> policy(standing, inventory))

@@ -1,5 +1,6 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlan.Verdict;
 import io.lumeo.policies.RetentionPlanner;
@@ -7,6 +8,7 @@ import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeDamage;
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -14,12 +16,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -42,6 +46,7 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
     // A migration keeps few snapshots, and its first copy may outlast many.
     var partiallyCopied =
         policy.settings().migration().isPresent() ? partiallyCopied(there) : Set.<String>of();
+    var received = newestReceived(there);
     var candidates = new HashMap<String, Volume>();
     var facts = new ArrayList<>(VolumeSelection.snapshots(there.inventory(), Set.of()));
     for (var snapshot : policySnapshots(policy, here)) {
@@ -50,7 +55,8 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
       if (canBeCopied(snapshot)
           && !present.contains(snapshot.uuid())
           && created != null
-          && !created.isAfter(now)) {
+          && !created.isAfter(now)
+          && created.isAfter(received.getOrDefault(seen.volume(), Instant.MIN))) {
         candidates.put(snapshot.uuid(), snapshot);
         facts.add(asCopy(seen, copies.id(), partiallyCopied.contains(snapshot.uuid())));
       }
@@ -66,6 +72,18 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
                 .computeIfAbsent(snapshot.volume(), _ -> new ArrayList<>())
                 .add(Objects.requireNonNull(candidates.get(snapshot.uuid()))));
     return new ReplicationBacklog(missing);
+  }
+
+  /// The date of each volume's newest copy at a destination that has its own retention. An older
+  /// snapshot may have expired there, and would be refused.
+  private static Map<String, Instant> newestReceived(SnapshotCopyTarget there) {
+    return there.inventory().volumes().stream()
+        .filter(copy -> ReplicaTags.senderIn(copy.tags()).isPresent() && !copy.isIncompleteCopy())
+        .collect(
+            Collectors.toMap(
+                SnapshotCopier::originOf,
+                SnapshotCopier::takenAt,
+                BinaryOperator.<Instant>maxBy(Comparator.naturalOrder())));
   }
 
   /// The UUIDs of the snapshots that have a complete and intact copy.

@@ -10,6 +10,7 @@ import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.HashMap;
 import java.util.List;
@@ -73,7 +74,9 @@ public record ResolvedPolicy(PolicySettings settings, JobSchedule timetable) {
               .filter(copy -> copy.tags().contains(tag))
               .map(copy -> VolumeSelection.facts(copy).volume())
               .collect(Collectors.toSet());
-      return copy -> confirmed.contains(VolumeSelection.facts(copy).volume());
+      return copy ->
+          ReplicaTags.senderIn(copy.tags()).isPresent()
+              || confirmed.contains(VolumeSelection.facts(copy).volume());
     }
     var inScope = new HashMap<String, Boolean>();
     for (var volume : inventory.volumes()) {

@@ -392,7 +392,7 @@ class BackupSchedulerTest {
   private MetricSample sample(String name) {
     var now = fixture.time.instant();
     return Stream.concat(
-            new PolicyMetrics(fixture.runs(), configuration.policies())
+            new PolicyMetrics(fixture.runs(), configuration)
                 .of("host", host.contents(), fixture.problems().of("host"), now).stream(),
             StorageMetrics.of(host.contents(), List.of(), now).stream())
         .filter(sample -> sample.metric().equals(name))

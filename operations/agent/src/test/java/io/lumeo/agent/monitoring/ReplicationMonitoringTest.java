@@ -67,7 +67,7 @@ class ReplicationMonitoringTest {
 
   private @Nullable Double value(
       String name, Map<String, String> labels, String host, @Nullable Inventory inventory) {
-    return new PolicyMetrics(fixture.runs(), configuration.policies())
+    return new PolicyMetrics(fixture.runs(), configuration)
         .of(host, inventory, fixture.problems().of(host), NOW).stream()
             .filter(seen -> seen.metric().equals(name) && seen.labels().equals(labels))
             .map(MetricSample::value)

@@ -268,7 +268,7 @@ class ReportSchedulerTest {
               .with(HostFixture.ofPolicy(HostFixture.thin("a-3"), "other"))
               .inventory(harness.now);
       assertThat(
-              new PolicyMetrics(harness.runs, harness.configuration.policies())
+              new PolicyMetrics(harness.runs, harness.configuration)
                   .of("db1", inventory, List.of(), harness.now))
           .contains(
               MetricSample.of("lumeo_policy_snapshots", Map.of("host", "db1", "policy", "p"), 1.0));

@@ -40,6 +40,7 @@ public final class AlertsConfigSection {
           ProblemCode.GROUP_CANNOT_EXTEND,
           ProblemCode.VERIFICATION_OLD,
           ProblemCode.COPY_OLD,
+          ProblemCode.RECEIVED_COPY_OLD,
           ProblemCode.BACKUP_OLD,
           ProblemCode.IOPS_DROPPED,
           ProblemCode.LATENCY_HIGH);

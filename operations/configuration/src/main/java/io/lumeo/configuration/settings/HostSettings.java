@@ -9,6 +9,7 @@ import io.lumeo.problem.SystemLabels;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.naming.RemoteDirectory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,6 +114,11 @@ public record HostSettings(String name, Location location) {
       return selectingDirectory();
     }
 
+    /// Returns a copy with a limit for its transfers; empty if it takes none.
+    default Optional<Location> withBandwidth(BandwidthSchedule limit) {
+      return Optional.empty();
+    }
+
     /// The shell for running programs on the system's machine.
     default HostShell shell() {
       return HostShell.LOCAL;
@@ -192,6 +198,59 @@ public record HostSettings(String name, Location location) {
     }
   }
 
+  /// A Lumeo pool on a machine that is reached over SSH.
+  ///
+  /// @param destination the SSH destination; never starts with `-`
+  /// @param directory the directory of its files there
+  /// @param deadline the timeout of each query
+  /// @param sudo whether Lumeo runs through `sudo -n` there
+  public record RemotePool(
+      String destination,
+      Path directory,
+      Duration deadline,
+      boolean sudo,
+      BandwidthSchedule bandwidth)
+      implements Location {
+    /// A pool that is reached as the SSH user, without a limit.
+    public RemotePool(RemoteDirectory address, Duration deadline) {
+      this(
+          address.destination(), address.directory(), deadline, false, BandwidthSchedule.UNLIMITED);
+    }
+
+    @Override
+    public String kind() {
+      return "pool";
+    }
+
+    @Override
+    public String displayAddress() {
+      return new RemoteDirectory(destination, directory).toString();
+    }
+
+    @Override
+    public HostShell shell() {
+      return new HostShell(destination, sudo);
+    }
+
+    @Override
+    public Optional<Location> withBandwidth(BandwidthSchedule limit) {
+      return Optional.of(new RemotePool(destination, directory, deadline, sudo, limit));
+    }
+
+    private Map<String, Object> keys() {
+      var keys = new HashMap<String, Object>();
+      keys.put("ssh", destination);
+      keys.put("directory", directory.toString());
+      if (sudo) {
+        keys.put("sudo", true);
+      }
+      if (!bandwidth.equals(BandwidthSchedule.UNLIMITED)) {
+        keys.put("bandwidth", bandwidth.text());
+      }
+      return keys;
+    }
+  }
+
   /// A system whose driver is a service provider.
   ///
   /// @param options the values of the driver's keys
@@ -231,6 +290,7 @@ public record HostSettings(String name, Location location) {
               case LocalLvm local -> Map.of("sudo", local.sudo());
               case RemoteLvm remote -> Map.of("ssh", remote.destination(), "sudo", remote.sudo());
               case LumeoPool pool -> Map.of("directory", pool.directory().toString());
+              case RemotePool pool -> pool.keys();
               case DriverLocation provided -> provided.options();
             }));
     return keys;
@@ -266,7 +326,36 @@ public record HostSettings(String name, Location location) {
         "pool",
         section("pool", "A Lumeo pool")
             .required("directory", ConfigScalarTypes.PATH, "the directory of the pool's files")
-            .computed("location", values -> values.bind(LumeoPool.class)));
+            .optional(
+                "ssh",
+                ConfigScalarTypes.SSH_DESTINATION,
+                "the SSH destination of its machine; omit it for this machine")
+            .withDefault(
+                "deadline",
+                ConfigScalarTypes.duration("1s", "1d"),
+                "2m",
+                "the timeout of each query over SSH")
+            .withDefault(
+                "sudo",
+                ConfigScalarTypes.BOOLEAN,
+                "false",
+                "whether to run Lumeo through 'sudo -n' on that machine")
+            .withDefault(
+                "bandwidth",
+                BandwidthSchedule.TYPE,
+                "off",
+                "the limit for transfers to and from that machine, by this machine's time of day")
+            .computed("destination", values -> values.get("ssh", String.class))
+            .computed(
+                "location",
+                values ->
+                    values.has("ssh")
+                        ? values.bind(RemotePool.class)
+                        : values.bind(LumeoPool.class))
+            .withCheck(values ->
+                values.forbid(
+                    values.has("ssh") ? List.of() : List.of("deadline", "sudo", "bandwidth"),
+                    "applies only to a pool on another machine; add 'ssh', or remove it")));
     var drivers = new ArrayList<StorageDriver>();
     ServiceLoader.load(StorageDriver.class).forEach(drivers::add);
     drivers.sort(Comparator.comparing(StorageDriver::kind)); // whatever the class path's order

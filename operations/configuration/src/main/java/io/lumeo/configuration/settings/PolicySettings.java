@@ -10,6 +10,7 @@ import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SizeOrPercent;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
@@ -141,6 +142,30 @@ public record PolicySettings(
         List.of(),
         Optional.empty(),
         destination.verification(),
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  /// A policy that only applies retention rules to the snapshots that have their ID.
+  static PolicySettings retaining(RetentionPolicy rules) {
+    return new PolicySettings(
+        rules.id(),
+        "",
+        true,
+        List.of(),
+        List.of(),
+        false,
+        new ScheduleSettings("@hourly", rules.zone(), Duration.ZERO, Optional.empty()),
+        rules,
+        SnapshotSettings.SECTION.defaults(),
+        Optional.empty(),
+        OverProvisioningSettings.defaults(),
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
         List.of(),
         List.of(),
         Optional.empty(),

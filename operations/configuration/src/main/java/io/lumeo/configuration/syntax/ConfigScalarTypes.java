@@ -106,7 +106,7 @@ public final class ConfigScalarTypes {
   public static final ConfigScalarType<String> SSH_DESTINATION =
       ConfigScalarType.matching(
           "an SSH destination such as backup@db1.example.com or a Host from ssh_config",
-          "^([A-Za-z0-9_][A-Za-z0-9._-]*@)?[A-Za-z0-9\\[][A-Za-z0-9._:%\\]-]*$");
+          "^(ssh://)?([A-Za-z0-9_][A-Za-z0-9._-]*@)?[A-Za-z0-9\\[][A-Za-z0-9._:%\\]-]*$");
 
   public static final ConfigScalarType<String> HOST_NAME =
       ConfigScalarType.matching(

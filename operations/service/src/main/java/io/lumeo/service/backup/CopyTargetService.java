@@ -2,9 +2,11 @@ package io.lumeo.service.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.settings.BandwidthSchedule;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.remote.RemotePoolConnector;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
 import io.lumeo.storage.naming.StorageAddress;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +28,7 @@ public record CopyTargetService(LocalServiceContext context) {
 
   /// Copies a snapshot, or a new snapshot of a volume.
   ///
-  /// @param target a directory, a configured name, or `HOST:GROUP/POOL`
+  /// @param target a directory, a configured name, `HOST:/DIRECTORY` or `HOST:GROUP/POOL`
   /// @param name of the copy; null for that of the snapshot
   /// @throws StorageException if the source does not exist or the transfer fails
   public SnapshotCopyReport copy(
@@ -38,6 +41,28 @@ public record CopyTargetService(LocalServiceContext context) {
     return copies()
         .copy(
             found, SnapshotCopyDestination.parse(target, retry, context.locator()), name, salvage);
+  }
+
+  /// Limits this process's transfers between two systems, at least one of which must be a pool on
+  /// another machine.
+  ///
+  /// @param schedule see [BandwidthSchedule]
+  public void limitBandwidth(StorageAddress source, String target, String schedule)
+      throws IOException {
+    var limit = BandwidthSchedule.parseArgument(schedule);
+    var retry = RemedyAction.COPY_SNAPSHOT.of(source);
+    var destination = SnapshotCopyDestination.parse(target, retry, context.locator());
+    boolean isLimited = false;
+    for (var system : List.of(source.system(), destination.system())) {
+      var connector =
+          context.locator().locate(system).reader().extension(RemotePoolConnector.class);
+      connector.ifPresent(remote -> remote.limitBandwidth(limit));
+      isLimited |= connector.isPresent();
+    }
+    if (!isLimited) {
+      throw new StorageException.InvalidArgument(
+          "a bandwidth limit applies to the connection to a pool on another machine, and this copy has none");
+    }
   }
 
   /// Compares the copies in a pool with their source snapshots.

@@ -12,6 +12,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.storage.naming.RemoteDirectory;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -92,11 +93,11 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
       var ofTarget = context.configurations().fileOf(destination.system());
       VolumeMigration.checkArrivalFinished(ofTarget.read(), volume);
     }
-    if (destination.needsPool()) {
+    if (destination.needsPool(context)) {
       if (isDry) {
         return new MigrationStartResult("create the target pool and " + action, null, null);
       }
-      context.warn(target + ": " + destination.createPool().message());
+      context.warn(target + ": " + destination.createPool(context).message());
     }
     var started = migrations.start(address, target(destination, name, configuration), schedule);
     return new MigrationStartResult(
@@ -128,7 +129,11 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
       return new Target(listed.get(), Optional.empty(), destination.pool(), name);
     }
     var location = context.locator().locate(system).configured().setup().settings().location();
-    var hostName = directory.map(path -> String.valueOf(path.getFileName())).orElse(system);
+    var hostName =
+        directory
+            .map(path -> String.valueOf(path.getFileName()))
+            .or(() -> RemoteDirectory.parse(system).map(RemoteDirectory::host))
+            .orElse(system);
     return new Target(
         location.selectingDirectory().isPresent() && directory.isPresent()
             ? HostResolver.inDirectory(hostName, directory.get())
@@ -142,7 +147,7 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
       Endpoints endpoints, SnapshotCopyDestination destination, @Nullable String name)
       throws IOException {
     var migration = endpoints.migration();
-    if (destination.needsPool()
+    if (destination.needsPool(context)
         || (name != null && !name.equals(migration.settings().name()))
         || !isSamePool(endpoints, target(destination, name, endpoints.configuration()))) {
       throw new StorageException.Refused(

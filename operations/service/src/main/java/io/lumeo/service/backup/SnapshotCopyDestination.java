@@ -6,6 +6,7 @@ import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.Remedy;
@@ -16,6 +17,8 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.service.pool.NewPoolValidator;
 import io.lumeo.service.pool.PoolSpec;
+import io.lumeo.service.remote.RemotePoolConnector;
+import io.lumeo.storage.naming.RemoteDirectory;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +27,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The TARGET of `lumeo snapshot copy` and `lumeo migration start`: a directory, a configured name,
-/// or `HOST:[POOL]`.
+/// `HOST:/DIRECTORY`, or `HOST:[POOL]`.
 ///
 /// @param system the SYSTEM of its addresses
 /// @param pool empty for the only thin pool there
@@ -53,9 +56,14 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
     }
     if (StorageAddress.isUnsupportedUrl(text)) {
       throw new StorageException.InvalidArgument(
-          "unsupported URL '%s': expected a directory or HOST:GROUP/POOL".formatted(text));
+          "unsupported URL '%s': expected a directory, HOST:/DIRECTORY or HOST:GROUP/POOL"
+              .formatted(text));
     }
     int colon = text.lastIndexOf(':');
+    var remote = RemoteDirectory.parse(text).filter(_ -> colon < text.lastIndexOf('/'));
+    if (remote.isPresent()) {
+      return new SnapshotCopyDestination(remote.get().toString(), Optional.empty());
+    }
     if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
       return new SnapshotCopyDestination(StorageAddress.systemOf(Path.of(text)), Optional.empty());
     }
@@ -66,11 +74,8 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
     var pool = text.substring(colon + 1);
     if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
       throw new StorageException.InvalidArgument(
-          ("cannot copy directly to a remote directory; specify a thin pool on that host"
-                  + " (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote &&"
-                  + " %s")
-              .formatted(
-                  system, HumanFormat.shellQuote(text), command(retry, "./remote", locator)));
+          "invalid target '%s': a directory on another machine needs its absolute path, as in %s:/srv/pool"
+              .formatted(text, system));
     }
     if (system.isEmpty() || system.startsWith("-")) {
       throw new StorageException.InvalidArgument(
@@ -109,7 +114,15 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
                     : "if you meant an SSH host, write '%s:'".formatted(name)));
   }
 
-  /// Whether the target is a directory that needs a new pool.
+  /// Whether the target is a directory of any machine that needs a new pool.
+  ///
+  /// @throws StorageException if its machine is unreachable, or its parent directory is missing
+  public boolean needsPool(ServiceContext context) throws IOException {
+    var remote = remote(context);
+    return remote.isPresent() ? !remote.get().hasPool() : needsPool();
+  }
+
+  /// Whether the target is a directory of this machine that needs a new pool.
   ///
   /// @throws StorageException if its parent directory does not exist
   boolean needsPool() throws StorageException {
@@ -127,9 +140,30 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
     return true;
   }
 
-  /// Creates the pool.
-  OperationResult createPool() throws IOException {
-    return createPool(PoolSpec.DEFAULT);
+  /// Creates the pool that the target [needs][#needsPool(ServiceContext)].
+  public OperationResult createPool(ServiceContext context) throws IOException {
+    var remote = remote(context);
+    if (remote.isEmpty()) {
+      return createPool(PoolSpec.DEFAULT);
+    }
+    remote.get().createPool();
+    return OperationResult.done(system, "", "created a pool; it uses disk space only as it fills");
+  }
+
+  /// Whether an installation has copied snapshots to the target's directory before.
+  boolean isKnownTo(BackupCatalog.Contents catalog) {
+    return StorageAddress.directoryOf(system)
+        .map(directory -> catalog.destinations().containsKey(BackupCatalog.poolAddress(directory)))
+        .orElseGet(() ->
+            catalog.destinations().keySet().stream()
+                .anyMatch(address -> address.startsWith(BackupCatalog.systemAddress(system, ""))));
+  }
+
+  /// A configured pool must exist: its disk may merely not be mounted.
+  private Optional<RemotePoolConnector> remote(ServiceContext context) throws IOException {
+    return RemoteDirectory.parse(system).isEmpty()
+        ? Optional.empty()
+        : context.open(system).host().system().extension(RemotePoolConnector.class);
   }
 
   OperationResult createPool(PoolSpec spec) throws IOException {
@@ -142,7 +176,7 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
 
   /// Reads the pool. Messages use the system name that the user typed, since every directory's own
   /// name is `local`.
-  SnapshotCopyTarget open(ServiceContext context) throws IOException {
+  public SnapshotCopyTarget open(ServiceContext context) throws IOException {
     var host = context.open(system).host();
     var named =
         new HostSettings(system.isEmpty() ? host.name() : system, host.settings().location());
@@ -152,12 +186,16 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
         pool);
   }
 
+  /// Whether a SYSTEM is a directory of any machine, which has exactly one pool.
+  static boolean isDirectory(String system) {
+    return StorageAddress.directoryOf(system).isPresent()
+        || RemoteDirectory.parse(system).isPresent();
+  }
+
   /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each
   /// need their own, so a directory's ends with its pool's id.
-  String holder(SnapshotCopyTarget target) {
+  public String holder(SnapshotCopyTarget target) {
     return SnapshotCopyRun.holder(
-        StorageAddress.directoryOf(system).isPresent()
-            ? "pool-" + target.pool().uuid().substring(0, 8)
-            : system);
+        isDirectory(system) ? "pool-" + target.pool().uuid().substring(0, 8) : system);
   }
 }

@@ -4,6 +4,7 @@ import io.lumeo.agent.backup.VerifiedTransfer;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -16,6 +17,8 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
+import io.lumeo.storage.health.HostShell;
+import io.lumeo.storage.naming.RemoteDirectory;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.Timeline;
 import java.io.IOException;
@@ -53,15 +56,19 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var results = new ArrayList<OperationResult>();
     var state = context.stateDirectory(found.names().system());
     var catalog = new BackupCatalog(state, context::warn);
-    var directory =
-        StorageAddress.directoryOf(destination.system()).map(BackupCatalog::poolAddress);
-    if (destination.needsPool()) {
-      if (catalog.read().destinations().containsKey(directory.orElseThrow())) {
+    if (destination.needsPool(context)) {
+      if (destination.isKnownTo(catalog.read())) {
         throw new StorageException.NotFound(
             "the pool in %s, which earlier copies went to, is missing"
                 .formatted(destination.system()),
-            RemedyAction.SERVE_POOL
-                .of(destination.system())
+            RemoteDirectory.parse(destination.system())
+                .map(remote ->
+                    new HostShell(remote.destination(), false)
+                        .wrap(
+                            "lumeo pool create --dir "
+                                + HumanFormat.shellQuote(remote.directory().toString())))
+                .map(RemedyAction.RUN_PROGRAM::of)
+                .orElseGet(() -> RemedyAction.SERVE_POOL.of(destination.system()))
                 .withInstruction(
                     "check that its disk is mounted; if it is lost, create a new one with '{command}'"));
       }
@@ -70,7 +77,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             "create a pool in %s and transfer all data".formatted(destination.system());
         return SnapshotCopyReport.of(found, List.of(found.dryRun(description)), null);
       }
-      results.add(destination.createPool());
+      results.add(destination.createPool(context));
     }
     var target = destination.open(context);
     catalog.read().checkWritable(target.address());
@@ -159,7 +166,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       context.requester().setAudited(true);
-      return run.copy(job, verified, progress);
+      return new ReconnectingTransfer(context, job, progress)
+          .run(monitor -> run.copy(job, verified, monitor));
     } finally {
       running.remove(key);
       context.refresh(job.from().name());
@@ -223,7 +231,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var inventory = source.inventory();
     var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
     var system = source.system();
-    return StorageAddress.directoryOf(system).isPresent()
+    return SnapshotCopyDestination.isDirectory(system)
         ? system
         : system + ":" + inventory.nameOf(pool);
   }

@@ -57,7 +57,7 @@ record VolumeRestore(
       caveats(backup).forEach(context::warn);
     }
     var download = "download up to " + HumanFormat.bytes(backup.dataBytes());
-    if (destination.needsPool() && context.dryRun()) {
+    if (destination.needsPool(context) && context.dryRun()) {
       return new BackupService.RestoreReport(
           List.of(
               OperationResult.dryRun(
@@ -68,8 +68,8 @@ record VolumeRestore(
           List.of());
     }
     var results = new ArrayList<OperationResult>();
-    if (destination.needsPool()) {
-      results.add(destination.createPool());
+    if (destination.needsPool(context)) {
+      results.add(destination.createPool(context));
     }
     var there = openTarget();
     var host = there.host().name();

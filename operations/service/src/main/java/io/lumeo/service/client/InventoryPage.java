@@ -104,7 +104,8 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Inven
     return new InventoryPage(system, List.copyOf(templates.keySet()), rows);
   }
 
-  List<Volume> volumes() {
+  /// Returns the volumes that the rows describe.
+  public List<Volume> volumes() {
     var volumes = new ArrayList<Volume>(rows.size());
     for (var row : rows) {
       volumes.add(row.toVolume(templates.get(row.template())).resolveAlias());

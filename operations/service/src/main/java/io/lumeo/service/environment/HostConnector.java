@@ -1,5 +1,6 @@
 package io.lumeo.service.environment;
 
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
@@ -10,12 +11,16 @@ import io.lumeo.host.Attachment;
 import io.lumeo.host.AttachmentController;
 import io.lumeo.host.AttachmentHealthCheck;
 import io.lumeo.problem.Problem;
+import io.lumeo.service.remote.RemotePoolConnector;
+import io.lumeo.service.remote.SshPoolTransport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /// Opens connections to hosts.
@@ -30,6 +35,13 @@ public interface HostConnector {
   ///
   /// @throws StorageException.NotFound if the destination is invalid
   CommandRunner ssh(String destination, boolean sudo) throws StorageException;
+
+  /// Returns this process's connection to a pool on another machine, without connecting.
+  ///
+  /// @throws StorageException.NotFound if the destination is invalid
+  default RemotePoolConnector pool(HostSettings.RemotePool location) throws StorageException {
+    throw new StorageException.Unsupported("this process cannot reach pools on other machines");
+  }
 
   /// Whether LVM is installed on this host.
   default boolean hasLocalLvm() {
@@ -54,6 +66,22 @@ public interface HostConnector {
   /// @param runtimeDirectory the directory for SSH control sockets
   static HostConnector real(Path runtimeDirectory) {
     return new HostConnector() {
+      /// Each connection has a process on the other machine, and one bandwidth limit.
+      private final Map<HostSettings.RemotePool, RemotePoolConnector> pools =
+          new ConcurrentHashMap<>();
+
+      @Override
+      public RemotePoolConnector pool(HostSettings.RemotePool location) throws StorageException {
+        var ssh = ssh(location.destination(), location.sudo());
+        var program =
+            EnvironmentVariables.real().get(SshPoolTransport.PROGRAM_VARIABLE).orElse("lumeo");
+        return pools.computeIfAbsent(
+            location,
+            _ ->
+                new RemotePoolConnector(
+                    location, () -> new SshPoolTransport(ssh, program), TimeSource.system()));
+      }
+
       @Override
       public boolean hasLocalLvm() {
         return LocalCommandRunner.isInstalled("lvm");
@@ -89,7 +117,7 @@ public interface HostConnector {
       }
 
       @Override
-      public CommandRunner ssh(String destination, boolean sudo) throws StorageException {
+      public SshCommandRunner ssh(String destination, boolean sudo) throws StorageException {
         try {
           var commands = SshCommandRunner.forDestination(destination, runtimeDirectory);
           return sudo ? commands.withSudo() : commands;

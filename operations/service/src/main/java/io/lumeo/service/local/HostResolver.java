@@ -13,6 +13,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.HostSettings.LocalLvm;
 import io.lumeo.configuration.settings.HostSettings.LumeoPool;
 import io.lumeo.configuration.settings.HostSettings.RemoteLvm;
+import io.lumeo.configuration.settings.HostSettings.RemotePool;
 import io.lumeo.helper.RootHelperClient;
 import io.lumeo.host.AttachmentAwareStorageSystem;
 import io.lumeo.host.AttachmentController;
@@ -25,7 +26,9 @@ import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NbdOverlayInspector;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.service.remote.SshPoolStorageSystem;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.naming.RemoteDirectory;
 import io.lumeo.storage.plan.PlanId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -128,6 +131,14 @@ public final class HostResolver {
     if (wanted == null) {
       return new HostSettings(THIS_HOST, new LocalLvm(HostCommand.DEFAULT_TIMEOUT));
     }
+    var directory = RemoteDirectory.parse(wanted);
+    if (directory.isPresent()) {
+      var pool = new RemotePool(directory.get(), HostCommand.DEFAULT_TIMEOUT);
+      return hosts.stream()
+          .filter(host -> host.location().identity().equals(pool.identity()))
+          .findFirst()
+          .orElseGet(() -> new HostSettings(systemName(pool.displayAddress()), pool));
+    }
     for (var host : hosts) {
       if (host.location() instanceof RemoteLvm remote && isSameMachine(host, remote, wanted)) {
         return new HostSettings(host.name(), withUser(wanted, remote));
@@ -166,6 +177,11 @@ public final class HostResolver {
     var found = system.isEmpty() ? fallbackSystem() : discovered(system);
     if (found.isPresent()) {
       return "{name: %s, kind: %s}".formatted(found.get().name(), found.get().location().kind());
+    }
+    var pool = RemoteDirectory.parse(system);
+    if (pool.isPresent()) {
+      return "{name: there, kind: pool, ssh: \"%s\", directory: \"%s\"}"
+          .formatted(pool.get().destination(), pool.get().directory());
     }
     return system.isEmpty() || system.equals(THIS_HOST)
         ? ConfigurationFile.LOCAL_ENTRY
@@ -230,6 +246,9 @@ public final class HostResolver {
   public ManagedHost setup(HostSettings settings, Path state, boolean sudo)
       throws StorageException {
     var host = driver(settings, state, sudo);
+    if (settings.location() instanceof RemotePool) {
+      return host; // its own machine attends to the attachments
+    }
     return host.with(
         new AttachmentAwareStorageSystem(
             host.system(),
@@ -258,9 +277,24 @@ public final class HostResolver {
               LvmDriverConfig.defaults());
       case LumeoPool pool ->
           pool(settings, pool.directory(), environment.connections().local(sudo), directory);
+      case RemotePool pool -> remotePool(settings, pool, sudo || pool.sudo());
       case HostSettings.DriverLocation provided ->
           provided(settings, provided, environment.connections().local(sudo), directory);
     };
+  }
+
+  private ManagedHost remotePool(HostSettings settings, RemotePool pool, boolean sudo)
+      throws StorageException {
+    var connections = environment.connections();
+    var connector =
+        connections.pool(
+            new RemotePool(
+                pool.destination(), pool.directory(), pool.deadline(), sudo, pool.bandwidth()));
+    return new ManagedHost(
+        settings,
+        new SshPoolStorageSystem(settings.name(), connector),
+        new InstrumentedCommandRunner(
+            connections.ssh(pool.destination(), sudo), pool.deadline(), environment.time()));
   }
 
   private ManagedHost provided(

@@ -87,7 +87,11 @@ public final class NamespaceMachines implements AutoCloseable {
     /// Returns the command prefix that enters this machine. (`ip netns exec` would copy all mounts
     /// and keep them busy.)
     public List<String> enter() {
-      return List.of("nsenter", "--net=/run/netns/" + namespace);
+      return List.of("nsenter", "--net=" + namespaceFile());
+    }
+
+    public Path namespaceFile() {
+      return Path.of("/run/netns", namespace);
     }
 
     /// Drops all packets from this machine to `other`.

@@ -10,8 +10,8 @@ import java.util.Optional;
 /// The system ends at the last colon: a directory or an ssh destination may contain colons, and a
 /// name may not. The colons of a [time of day][TimeExpression] after `@` do not count.
 ///
-/// @param system a configured name, an ssh destination, `local`, or a directory with a slash in it;
-///   empty for the default system
+/// @param system a configured name, an ssh destination, `local`, a directory with a slash in it, or
+///   a [RemoteDirectory]; empty for the default system
 /// @param path the rest, which a [VolumeNameResolver] looks up; empty for the whole system
 public record StorageAddress(String system, String path) {
   private static final String SYNTAX = "[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]";
@@ -68,9 +68,11 @@ public record StorageAddress(String system, String path) {
     return text.contains("://") && text.matches("(?s)(?!ssh:|s3:)[A-Za-z][A-Za-z0-9+.-]*://.*");
   }
 
-  /// The directory that a SYSTEM names, if it is one.
+  /// The directory of this machine that a SYSTEM names, if it is one.
   public static Optional<Path> directoryOf(String system) {
-    return system.contains("/") && !system.startsWith("ssh://")
+    return system.contains("/")
+            && !system.startsWith("ssh://")
+            && RemoteDirectory.parse(system).isEmpty()
         ? Optional.of(Path.of(system))
         : Optional.empty();
   }

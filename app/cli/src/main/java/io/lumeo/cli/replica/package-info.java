@@ -1,0 +1,2 @@
+/// The commands for replicas on other machines.
+package io.lumeo.cli.replica;

@@ -1,0 +1,271 @@
+package io.lumeo.service.replica;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.VolumeLookup;
+import io.lumeo.service.backup.SnapshotCopyDestination;
+import io.lumeo.service.backup.SnapshotCopyService;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.ReplicaTags;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.property.VolumeSettings;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Returns the content of a promoted volume to its original.
+///
+/// ```text
+/// unused? -> fence -> copy the changes -> roll the original back to that copy -> untag -> tidy
+///              ^------------- a failure takes the fence away -------------^
+/// ```
+///
+/// The original keeps its UUID, and so its policies, shares and replicas. Neither side loses data:
+/// the original gets a safety snapshot, and the promoted volume stays under another name. So an
+/// interrupted failback is simply repeated.
+public record FailbackService(ServiceContext context) {
+  private static final String FENCE_SUFFIX = "-failed-back-";
+
+  /// Fails back. If the promoted volume is in use, it only copies the changes so far.
+  ///
+  /// @param destination the pool of the original, which is recreated if it is lost
+  /// @throws StorageException.Busy if either volume is in use
+  public List<OperationResult> failBack(StorageAddress address, SnapshotCopyDestination destination)
+      throws IOException {
+    var promoted = ResolvedSnapshot.find(context, VolumeLookup.volume(address));
+    var original =
+        ReplicaTags.originalIn(promoted.snapshot().tags())
+            .orElseThrow(() ->
+                new StorageException.Refused(
+                    "%s is not a promoted replica".formatted(promoted.name()),
+                    RemedyAction.START_MIGRATION
+                        .of(promoted.name())
+                        .withInstruction("move it with '{command}'")));
+    return new Failback(context, promoted, original, destination).run();
+  }
+
+  /// @param original the UUID of the original
+  private record Failback(
+      ServiceContext context,
+      ResolvedSnapshot promoted,
+      String original,
+      SnapshotCopyDestination destination) {
+
+    List<OperationResult> run() throws IOException {
+      var volume = promoted.snapshot();
+      var existing = destination.needsPool(context) ? Optional.<Volume>empty() : checkTarget();
+      var action =
+          "give %s on %s the content of %s"
+              .formatted(
+                  existing.map(Volume::name).orElse(name()), destination.system(), promoted.name());
+      if (context.dryRun()) {
+        return List.of(promoted.dryRun(action));
+      }
+      if (isInUse()) {
+        var _ = copy(new ArrayList<>());
+        throw new StorageException.Busy(
+            "%s is in use, so only its changes up to now were copied; stop using it, and repeat the command"
+                .formatted(promoted.name()));
+      }
+      context.confirm(
+          "this will %s%s"
+              .formatted(
+                  action, existing.isEmpty() ? "" : "; a snapshot keeps its present content"));
+      var source = steps(promoted.names().system());
+      var fenced = fencedName();
+      var results = new ArrayList<OperationResult>();
+      source.apply(new Change.Rename(volume.uuid(), fenced));
+      try {
+        requireUnused();
+        var copy = copy(results);
+        requireUnused();
+        results.add(restore(copy));
+      } catch (IOException | RuntimeException failure) {
+        unfenceAfter(source, failure);
+        throw failure;
+      }
+      source.apply(
+          new Change.SetTags(
+              volume.uuid(),
+              new TreeSet<>(),
+              new TreeSet<>(Set.of(ReplicaTags.promoted(original)))));
+      tidy(source);
+      results.add(
+          promoted.done("kept as '%s'; delete it when you no longer need it".formatted(fenced)));
+      return results;
+    }
+
+    /// Returns the original, if it still exists.
+    private Optional<Volume> checkTarget() throws IOException {
+      var target = destination.open(context);
+      if (target.pool().capabilities().isEmpty()) {
+        throw new StorageException.Denied(
+            "the SSH key for %s may only add copies; fail back with another key"
+                .formatted(destination.system()));
+      }
+      var existing = originalIn(target.inventory());
+      if (existing.isPresent() && target.host().system().isInUse(original)) {
+        throw new StorageException.Busy(
+            "the original, %s on %s, is in use; stop using it first"
+                .formatted(existing.get().name(), destination.system()));
+      }
+      if (existing.isEmpty()
+          && target.inventory().volumes().stream()
+              .anyMatch(other -> !other.isSnapshot() && other.name().equals(name()))) {
+        throw new StorageException.AlreadyExists(
+            "%s has a volume '%s', which is not the original; rename one of the two"
+                .formatted(destination.system(), name()));
+      }
+      return existing;
+    }
+
+    private Optional<Volume> originalIn(Inventory inventory) {
+      return inventory.volume(original).filter(volume -> !VolumeTags.isInTrash(volume.tags()));
+    }
+
+    /// The name before the fence, also after an interruption.
+    private String name() {
+      return promoted.snapshot().name().replaceFirst(FENCE_SUFFIX + "\\d{8}T\\d{6}Z$", "");
+    }
+
+    private String fencedName() {
+      var stem = name() + FENCE_SUFFIX.substring(0, FENCE_SUFFIX.length() - 1);
+      return promoted.inventory().snapshotName(promoted.snapshot().withName(stem), context.now());
+    }
+
+    private boolean isInUse() throws StorageException {
+      return promoted.host().system().isInUse(promoted.snapshot().uuid());
+    }
+
+    private void requireUnused() throws StorageException {
+      if (isInUse()) {
+        throw new StorageException.Busy(
+            "%s was opened during the failback; stop using it, and repeat the command"
+                .formatted(promoted.name()));
+      }
+    }
+
+    /// Copies a new snapshot, and returns the copy.
+    private Volume copy(List<OperationResult> results) throws IOException {
+      var uuid = promoted.snapshot().uuid();
+      var report =
+          new SnapshotCopyService(context, new HashSet<>())
+              .copy(
+                  VolumeLookup.volume(new StorageAddress(promoted.names().system(), uuid)),
+                  destination,
+                  null,
+                  false);
+      results.add(report.results().getLast());
+      var path = Objects.requireNonNull(report.copy()).address().path();
+      var name = path.substring(path.lastIndexOf('@') + 1);
+      return destination.open(context).inventory().snapshotsOf(uuid).stream()
+          .filter(copy -> copy.name().equals(name))
+          .findFirst()
+          .orElseThrow(() -> new StorageException.NotFound("the copy %s is gone".formatted(path)));
+    }
+
+    private OperationResult restore(Volume copy) throws IOException {
+      var target = steps(destination.system());
+      var inventory = target.system().basicInventory();
+      var existing = originalIn(inventory).orElse(null);
+      if (existing == null) {
+        boolean keepsUuid =
+            inventory.volume(original).isEmpty()
+                && inventory
+                    .pool(copy.pool())
+                    .orElseThrow()
+                    .supports(StorageCapability.RESTORE_UUID);
+        target.apply(clone(copy, name(), keepsUuid ? original : null));
+        return OperationResult.done(destination.system(), name(), "recreated");
+      }
+      var safety = inventory.safetySnapshotName(existing, context.now());
+      var rollback = new Change.RollBack(original, copy.uuid(), true, safety);
+      if (isSupported(target, rollback)) {
+        target.apply(rollback);
+        return OperationResult.done(
+            destination.system(),
+            existing.name(),
+            "failed back; its previous content is in snapshot '%s'".formatted(safety));
+      }
+      target.apply(new Change.Rename(original, safety));
+      target.apply(clone(copy, existing.name(), null));
+      return OperationResult.done(
+          destination.system(),
+          existing.name(),
+          "recreated; its previous content is in volume '%s'".formatted(safety));
+    }
+
+    /// A system rolls back only to a snapshot that descends from the volume, and a full copy does
+    /// not.
+    private static boolean isSupported(ChangeSteps target, Change.RollBack rollback)
+        throws StorageException {
+      try {
+        var _ = target.system().plan(rollback);
+        return true;
+      } catch (StorageException.Refused | StorageException.Unsupported _) {
+        return false;
+      }
+    }
+
+    private static Change clone(Volume copy, String name, @Nullable String uuid) {
+      return new Change.CreateClone(
+          copy.uuid(), name, true, new TreeSet<>(), VolumeSettings.NONE, uuid);
+    }
+
+    private void unfenceAfter(ChangeSteps source, Exception failure) {
+      try {
+        source.apply(new Change.Rename(promoted.snapshot().uuid(), name()));
+      } catch (IOException e) {
+        failure.addSuppressed(e);
+        context.warn(
+            "%s could not get its name back: %s".formatted(promoted.name(), e.getMessage()));
+      }
+    }
+
+    /// The copies have served their purpose, and so has the hold on their base.
+    private void tidy(ChangeSteps source) {
+      var uuid = promoted.snapshot().uuid();
+      try {
+        var there = destination.open(context);
+        var hold = new TreeSet<>(Set.of(VolumeTags.hold(destination.holder(there))));
+        for (var snapshot : source.system().basicInventory().snapshotsOf(uuid)) {
+          if (snapshot.tags().containsAll(hold)) {
+            source.apply(new Change.SetTags(snapshot.uuid(), new TreeSet<>(), hold));
+          }
+        }
+        var target = steps(destination.system());
+        for (var copy : there.inventory().snapshotsOf(uuid)) {
+          if (!VolumeTags.hasPolicy(copy.tags()) && isOwn(copy)) {
+            target.apply(new Change.Delete(copy.uuid()));
+          }
+        }
+      } catch (IOException e) {
+        context.warn("the copies of the failback were not deleted: " + e.getMessage());
+      }
+    }
+
+    /// Whether a failback has taken the copy's snapshot, and no user has named it.
+    private boolean isOwn(Volume copy) {
+      return copy.name()
+          .matches(Pattern.quote(name()) + "(-failed-back-.*)?-\\d{8}T\\d{6}Z(\\.\\d+)?");
+    }
+
+    private ChangeSteps steps(String system) throws IOException {
+      return new ChangeSteps(context, context.open(system));
+    }
+  }
+}

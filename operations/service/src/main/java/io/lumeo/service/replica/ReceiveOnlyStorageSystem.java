@@ -1,0 +1,301 @@
+package io.lumeo.service.replica;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.settings.SenderSettings;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.policies.PolicyRunKey;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
+import io.lumeo.storage.content.ForwardingRangeChannel;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.naming.ReplicaTags;
+import io.lumeo.storage.naming.Timeline;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A pool as a sender with a restricted key has it: it sees only its own copies, and can add to
+/// them but not change, delete or read them. The sender may be hostile. This class forwards nothing
+/// by default, so a new method or change is denied until it is allowed here.
+///
+/// The receiver's retention goes by the copies' dates, so those are checked too: a new copy is not
+/// older than the newest one of its volume, and not in the future.
+record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSource clock)
+    implements StorageSystem, SystemMonitoring, VolumeDataAccess {
+  private static final Pattern UUID = Pattern.compile("[A-Za-z0-9._-]{1,100}");
+
+  @Override
+  public String name() {
+    return system.name();
+  }
+
+  @Override
+  public SystemMonitoring monitoring() {
+    return this;
+  }
+
+  @Override
+  public VolumeDataAccess data() {
+    return this;
+  }
+
+  @Override
+  public Closeable keepOpen() throws IOException {
+    return system.keepOpen();
+  }
+
+  @Override
+  public boolean recordsChanges() {
+    return system.recordsChanges();
+  }
+
+  @Override
+  public Inventory inventory() throws StorageException {
+    return visible(system.basicInventory());
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageException {
+    return new HealthCheckResult(inventory(), List.of());
+  }
+
+  @Override
+  public List<UsageSample> usage() throws StorageException {
+    return inventory().pools().stream().map(UsageSample::of).toList();
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
+    return delta(snapshot, base, 0, Integer.MAX_VALUE);
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageException {
+    return system
+        .data()
+        .delta(own(snapshot).uuid(), base == null ? null : own(base).uuid(), begin, limit);
+  }
+
+  @Override
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
+    return system.data().unmodifiedExtents(own(snapshot).uuid());
+  }
+
+  /// The driver lets only an incomplete copy be written.
+  @Override
+  public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
+      throws StorageException {
+    var channel = system.data().open(own(volume).uuid(), extents, writable);
+    return new ForwardingRangeChannel(channel.sizeBytes()) {
+      @Override
+      public ByteBuffer read(long position, int lengthBytes) throws StorageException {
+        throw denied();
+      }
+
+      @Override
+      public void write(long position, ByteBuffer bytes) throws StorageException {
+        require(writable);
+        super.write(position, bytes);
+      }
+
+      @Override
+      public void zero() throws StorageException {
+        require(writable);
+        super.zero();
+      }
+
+      @Override
+      public void close() throws StorageException {
+        channel.close();
+      }
+
+      @Override
+      protected <T> T forward(ChannelCall<T> call) throws StorageException {
+        return call.apply(channel);
+      }
+    };
+  }
+
+  @Override
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
+    throw denied();
+  }
+
+  @Override
+  public Plan plan(Change change) throws StorageException {
+    if (change instanceof Change.BeginCopy begin) {
+      return system.plan(admit(begin));
+    }
+    check(change);
+    return system.plan(change);
+  }
+
+  /// The copy may have been completed since the plan was made.
+  @Override
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageException {
+    if (!(plan.change() instanceof Change.BeginCopy)) {
+      check(plan.change());
+    }
+    return system.apply(plan, progress);
+  }
+
+  private void check(Change change) throws StorageException {
+    require(
+        switch (change) {
+          case Change.SealCopy _, Change.CompleteCopy _, Change.Purge _ ->
+              own(change.subject()).isIncompleteCopy();
+          case Change.ExtendVolume(var copy, _, var fileSystem) ->
+              own(copy).isIncompleteCopy() && fileSystem == Change.FileSystemResize.LEAVE;
+          case Change.SetTags tags -> isResultOfComparison(tags);
+          default -> false;
+        });
+  }
+
+  /// Only the sender can compare a copy with its source. No policy deletes a diverged copy.
+  private boolean isResultOfComparison(Change.SetTags change) throws StorageException {
+    var present = own(change.volume()).tags();
+    var changed = Stream.concat(change.add().stream(), change.remove().stream()).toList();
+    return changed.equals(List.of(VolumeTags.DIVERGED))
+        || (changed.size() == 1
+            && VolumeTags.fingerprintIn(change.add()).isPresent()
+            && VolumeTags.fingerprintIn(present).isEmpty());
+  }
+
+  /// Returns the copy with the receiver's tags and date.
+  private Change.BeginCopy admit(Change.BeginCopy change) throws StorageException {
+    var all = system.basicInventory();
+    var origin = change.origin();
+    require(UUID.matcher(origin).matches() && UUID.matcher(change.snapshot()).matches());
+    var ofVolume = all.volumes().stream().filter(one -> origin.equals(one.origin())).toList();
+    require(all.volume(origin).isEmpty() && ofVolume.stream().allMatch(this::wasReceived));
+    require(change.base() == null || origin.equals(own(change.base()).origin()));
+    ReplicaTags.checkNotPromoted(origin, all);
+    var takenAt = change.createdAt().truncatedTo(ChronoUnit.SECONDS);
+    return new Change.BeginCopy(
+        change.pool(),
+        change.name(),
+        change.sizeBytes(),
+        change.base(),
+        change.snapshot(),
+        origin,
+        dateAfter(ofVolume, takenAt),
+        tags(change, takenAt));
+  }
+
+  /// Snapshots of the same second get consecutive dates, so that their order is that of arrival.
+  private Instant dateAfter(List<Volume> copies, Instant takenAt) throws StorageException {
+    var date = takenAt;
+    for (var copy : copies.stream().filter(one -> !one.isIncompleteCopy()).toList()) {
+      var dated = SnapshotCopier.takenAt(copy);
+      var run = SnapshotTags.run(copy.tags());
+      if (takenAt.isBefore(run == null ? dated : run.scheduledAt())) {
+        throw new StorageException.Refused(
+            "the receiver has a copy of a later snapshot of this volume (%s), and accepts no older one; copy a new snapshot, and check the clock"
+                .formatted(dated));
+      }
+      date = date.isAfter(dated) ? date : dated.plusSeconds(1);
+    }
+    if (Timeline.isInFuture(date, clock.instant())) {
+      throw new StorageException.Refused(
+          "the snapshot is dated in the future (%s); check the clocks of both machines"
+              .formatted(date));
+    }
+    return date;
+  }
+
+  /// Of the sender's tags, only those that describe the data are kept.
+  private SortedSet<String> tags(Change.BeginCopy change, Instant takenAt) {
+    var run = new PolicyRunKey(SenderSettings.policyId(sender), takenAt);
+    var tags = SnapshotTags.of(run, change.origin(), new TreeSet<>());
+    tags.addAll(VolumeTags.withInherited(Set.of(), change.tags()));
+    Stream.of(VolumeTags.CRASH_CONSISTENT, VolumeTags.FREEZE_FAILED)
+        .filter(change.tags()::contains)
+        .forEach(tags::add);
+    var volume = VolumeTags.copiedVolumeIn(change.tags()).orElse(change.origin());
+    tags.add(VolumeTags.copiedFrom(sender, sender + "/" + volume));
+    tags.add(ReplicaTags.received(sender));
+    return SnapshotTags.withCreationTags(tags, change.name(), true);
+  }
+
+  private Volume own(String uuid) throws StorageException {
+    var found = system.inventory(InventoryScope.of(uuid)).volume(uuid);
+    return found.filter(this::isVisible).orElseThrow(this::denied);
+  }
+
+  private boolean wasReceived(Volume volume) {
+    return volume.tags().contains(ReplicaTags.received(sender));
+  }
+
+  private boolean isVisible(Volume volume) {
+    return wasReceived(volume) && !VolumeTags.isInTrash(volume.tags());
+  }
+
+  /// Without capabilities and the tags of policies, the sender's agent leaves the pool alone.
+  private Inventory visible(Inventory all) {
+    return new Inventory(
+        all.system(),
+        all.takenAt(),
+        all.pools().stream().map(ReceiveOnlyStorageSystem::withoutCapabilities).toList(),
+        all.volumes().stream()
+            .filter(this::isVisible)
+            .map(ReceiveOnlyStorageSystem::withoutPolicy)
+            .toList(),
+        List.of(),
+        List.of(),
+        all.isStale());
+  }
+
+  private static Pool withoutCapabilities(Pool pool) {
+    return pool.withCapabilities(Set.of());
+  }
+
+  private static Volume withoutPolicy(Volume copy) {
+    var tags = new TreeSet<>(copy.tags());
+    tags.removeAll(SnapshotTags.ownership(tags));
+    return copy.withTags(tags);
+  }
+
+  private void require(boolean isAllowed) throws StorageException {
+    if (!isAllowed) {
+      throw denied();
+    }
+  }
+
+  private StorageException denied() {
+    return new StorageException.Denied(
+        "the SSH key of '%s' may only add copies of its own snapshots; do this on the receiver, or with another key"
+            .formatted(sender));
+  }
+}
