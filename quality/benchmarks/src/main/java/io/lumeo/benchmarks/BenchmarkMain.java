@@ -10,6 +10,7 @@ import io.lumeo.benchmarks.disk.DiskBenchmark;
 import io.lumeo.benchmarks.hosts.AgentBenchmark;
 import io.lumeo.benchmarks.hosts.DoctorBenchmark;
 import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
+import io.lumeo.benchmarks.hosts.ReplicationBenchmark;
 import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
 import io.lumeo.benchmarks.hosts.SshBenchmark;
 import io.lumeo.benchmarks.measurement.ClusterSelection;
@@ -51,6 +52,7 @@ public final class BenchmarkMain {
           "metadata",
           "server",
           "commands",
+          "replication",
           "hosts");
 
   private final Path root = Path.of(System.getProperty("lumeo.root", ".")).toAbsolutePath();
@@ -163,10 +165,11 @@ public final class BenchmarkMain {
       case "doctor" -> DoctorBenchmark.run(lumeo, scratch);
       case "agent" -> AgentBenchmark.run(lumeo, scratch);
       case "ssh" -> SshBenchmark.run(lumeo, scratch);
+      case "replication" -> ReplicationBenchmark.run(root, scratch);
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are disk, peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, commands, scale, scale-volumes,"
+              ("no part '%s'; there are disk, peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, commands, replication, scale, scale-volumes,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-clients, cluster-commits, cluster-fill, cluster-scaling,"
                       + " cluster-overload, cluster-fairness, cluster-tiers, cluster-files and cluster-listing, and"

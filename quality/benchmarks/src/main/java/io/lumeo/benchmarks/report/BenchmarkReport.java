@@ -33,6 +33,7 @@ public record BenchmarkReport(Path docs) {
           new Table("cluster-scaling", "Six datanodes, compared with three"),
           new Table("cluster-commits", "A volume beside uploads"),
           new Table("cluster-fill", "A bucket that fills"),
+          new Table("replication", "Replication over SSH"),
           new Table("mounted", "Mounted volumes"));
 
   private static final String INTRODUCTION =
