@@ -3,7 +3,7 @@ package io.lumeo.compatibility.replica;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.InProcessCli;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
