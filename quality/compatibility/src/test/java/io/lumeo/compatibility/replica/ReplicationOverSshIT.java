@@ -106,9 +106,9 @@ class ReplicationOverSshIT {
     Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
     run(office, "volume", "create", "docs", "8M", "--encrypt", "--key-file", key);
     run(office, "policy", "add", "docs", "--schedule", "0 0 1 1 *");
+    run(office, "policy", "run", "docs");
     var target = allowOffice();
     lumeo(office).run("replica", "add", "docs", target, "--name", "nas").expectSuccess();
-    run(office, "policy", "run", "docs");
 
     try (var receiver = LumeoUpProcess.in(pool(nas), lumeo(nas));
         var _ = LumeoUpProcess.in(pool(office), lumeo(office))) {
