@@ -7,6 +7,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.replica.ReplicaCommands;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.CommandHook;
@@ -63,7 +64,7 @@ record MigrationCommands(CliSession session) {
               paramLabel = "TARGET",
               description =
                   "Destination: a configured system, a directory (a pool is created if"
-                      + " needed), or HOST:[POOL] over SSH.")
+                      + " needed), or HOST:/DIRECTORY or HOST:[POOL] over SSH.")
           String target,
       @Option(
               names = "--as",
@@ -75,9 +76,11 @@ record MigrationCommands(CliSession session) {
               paramLabel = "CRON",
               defaultValue = MigrationService.DEFAULT_SCHEDULE,
               description = "Schedule for copying changes (default: every 15 minutes).")
-          String schedule)
+          String schedule,
+      @Option(names = "--bandwidth", paramLabel = "LIMIT", description = ReplicaCommands.BANDWIDTH)
+          @Nullable String bandwidth)
       throws IOException, InterruptedException {
-    var started = locator(options, volume, false).start(volume, target, name, schedule);
+    var started = locator(options, volume, false).start(volume, target, name, schedule, bandwidth);
     var printer = session.printer(options);
     var status = started.status();
     if (status == null) {

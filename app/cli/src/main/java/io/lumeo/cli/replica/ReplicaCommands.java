@@ -122,12 +122,22 @@ public final class ReplicaCommands {
               names = "--max-age",
               paramLabel = "AGE",
               description = "Raise an alert when a volume's newest copy is older (initially 2d).")
-          @Nullable String maximumAge)
+          @Nullable String maximumAge,
+      @Option(
+              names = "--adopt",
+              paramLabel = "VOLUME",
+              description = "Let it continue the copies of this volume that are here; repeatable.")
+          @Nullable List<String> adopted)
       throws IOException {
     var allowed =
         new SenderService(session.context(options))
             .allow(
-                new SenderSpec(sender, key, options.counts(), maximumAge),
+                new SenderSpec(
+                    sender,
+                    key,
+                    options.counts(),
+                    maximumAge,
+                    adopted == null ? List.of() : adopted),
                 Path.of(session.console().command()).toAbsolutePath().normalize());
     var printer = session.printer(options);
     if (options.isDryRun()) {

@@ -140,7 +140,8 @@ class RemotePoolCommandsTest {
 
   @Test
   void aVolumeMigratesToAnotherMachine() throws IOException {
-    office.ok("migration start docs " + nas.address());
+    office.ok("migration start docs %s --bandwidth 1M".formatted(nas.address()));
+    assertThat(Duration.ofNanos(sites.skippedNanos.get())).isGreaterThan(Duration.ofSeconds(1));
     office.writeRandom("docs", 5 * MIB, MIB);
     var content = office.read("docs");
     office.ok("migration finish docs");

@@ -85,6 +85,17 @@ class RestrictedKeyTest {
   }
 
   @Test
+  void copiesFromFullAccessAreABaseOnceTheyAreAdopted() throws IOException {
+    office.ok("volume create mail 1M");
+    office.ok("snapshot create mail seed");
+    office.ok("snapshot copy mail@seed " + nas.address());
+    office.ok("snapshot create mail next");
+    assertThat(office.fails("snapshot copy mail@next " + target)).contains("--adopt");
+    nas.allow("office", "--adopt mail");
+    assertThat(office.ok("snapshot copy mail@next " + target)).contains("incremental from seed");
+  }
+
+  @Test
   void aSenderSeesOnlyItsOwnCopies() throws IOException {
     nas.ok("volume create private 1M");
     var shop = sites.site("shop").withPool();

@@ -1,5 +1,6 @@
 package io.lumeo.configuration.settings;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// The settings of a managed storage system.
 public record HostSettings(String name, Location location) {
@@ -46,6 +48,15 @@ public record HostSettings(String name, Location location) {
     return location instanceof DriverLocation(var driver, var options)
         && driver.kind().equals(found.location.kind())
         && driver.matchesLocalSystem(options);
+  }
+
+  /// Returns a copy with the bandwidth limit that a command was given, if any.
+  ///
+  /// @throws StorageException.InvalidArgument if the limit is invalid, or the system takes none
+  public HostSettings withBandwidth(@Nullable String limit) throws StorageException {
+    return limit == null
+        ? this
+        : new HostSettings(name, location.withBandwidth(BandwidthSchedule.parseArgument(limit)));
   }
 
   /// Returns the SYSTEM that names it in addresses. That is its name, except for a pool named
@@ -114,9 +125,12 @@ public record HostSettings(String name, Location location) {
       return selectingDirectory();
     }
 
-    /// Returns a copy with a limit for its transfers; empty if it takes none.
-    default Optional<Location> withBandwidth(BandwidthSchedule limit) {
-      return Optional.empty();
+    /// Returns a copy with a limit for its transfers.
+    ///
+    /// @throws StorageException.InvalidArgument if it takes none
+    default Location withBandwidth(BandwidthSchedule limit) throws StorageException {
+      throw new StorageException.InvalidArgument(
+          "a bandwidth limit applies only to a pool on another machine");
     }
 
     /// The shell for running programs on the system's machine.
@@ -233,8 +247,8 @@ public record HostSettings(String name, Location location) {
     }
 
     @Override
-    public Optional<Location> withBandwidth(BandwidthSchedule limit) {
-      return Optional.of(new RemotePool(destination, directory, deadline, sudo, limit));
+    public Location withBandwidth(BandwidthSchedule limit) {
+      return new RemotePool(destination, directory, deadline, sudo, limit);
     }
 
     private Map<String, Object> keys() {

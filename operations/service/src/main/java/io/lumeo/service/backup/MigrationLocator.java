@@ -64,9 +64,14 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
   /// Starts a migration, or catches up if it is already in progress.
   ///
   /// @param name the new volume's name; null to keep the name
+  /// @param bandwidth the limit for a pool on another machine that is not configured; or null
   /// @throws StorageException if the volume cannot be migrated to the target
   public MigrationStartResult start(
-      StorageAddress address, String target, @Nullable String name, String schedule)
+      StorageAddress address,
+      String target,
+      @Nullable String name,
+      String schedule,
+      @Nullable String bandwidth)
       throws IOException, InterruptedException {
     var configuration = migrations.store().read();
     var names = context.readConfigured(address.system());
@@ -99,7 +104,9 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
       }
       context.warn(target + ": " + destination.createPool(context).message());
     }
-    var started = migrations.start(address, target(destination, name, configuration), schedule);
+    var started =
+        migrations.start(
+            address, limited(target(destination, name, configuration), bandwidth), schedule);
     return new MigrationStartResult(
         action, isDry ? null : migrations.status(started.migration()), started.transferredBytes());
   }
@@ -141,6 +148,16 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
         Optional.of(directory.map(StorageAddress::systemOf).orElse(system)),
         destination.pool(),
         name);
+  }
+
+  private static Target limited(Target target, @Nullable String bandwidth) throws StorageException {
+    if (bandwidth != null && target.address().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s is a configured system; set its bandwidth under 'hosts'"
+              .formatted(target.host().name()));
+    }
+    return new Target(
+        target.host().withBandwidth(bandwidth), target.address(), target.pool(), target.name());
   }
 
   private void checkSame(

@@ -198,8 +198,16 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
     var all = system.basicInventory();
     var origin = change.origin();
     require(UUID.matcher(origin).matches() && UUID.matcher(change.snapshot()).matches());
-    var ofVolume = all.volumes().stream().filter(one -> origin.equals(one.origin())).toList();
-    require(all.volume(origin).isEmpty() && ofVolume.stream().allMatch(this::wasReceived));
+    require(all.volume(origin).isEmpty());
+    var ofVolume =
+        all.volumes().stream()
+            .filter(one -> origin.equals(one.origin()) && !VolumeTags.isInTrash(one.tags()))
+            .toList();
+    if (!ofVolume.stream().allMatch(this::isVisible)) {
+      throw new StorageException.Denied(
+          "the receiver has copies of this volume that do not belong to '%s'; run 'lumeo replica allow' with --adopt there"
+              .formatted(sender));
+    }
     require(change.base() == null || origin.equals(own(change.base()).origin()));
     ReplicaTags.checkNotPromoted(origin, all);
     var takenAt = change.createdAt().truncatedTo(ChronoUnit.SECONDS);
@@ -254,12 +262,9 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
     return found.filter(this::isVisible).orElseThrow(this::denied);
   }
 
-  private boolean wasReceived(Volume volume) {
-    return volume.tags().contains(ReplicaTags.received(sender));
-  }
-
   private boolean isVisible(Volume volume) {
-    return wasReceived(volume) && !VolumeTags.isInTrash(volume.tags());
+    return volume.tags().contains(ReplicaTags.received(sender))
+        && !VolumeTags.isInTrash(volume.tags());
   }
 
   /// Without capabilities and the tags of policies, the sender's agent leaves the pool alone.

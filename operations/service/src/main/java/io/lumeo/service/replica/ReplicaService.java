@@ -130,7 +130,8 @@ public record ReplicaService(ServiceContext context) {
     return new Change.CreateClone(copy.uuid(), name, true, tags);
   }
 
-  private static Volume select(VolumeNameResolver names, String path) throws StorageException {
+  /// Returns the named copy, or the newest copy of the named volume.
+  static Volume select(VolumeNameResolver names, String path) throws StorageException {
     if (path.contains("@") || names.inventory().volume(path).isPresent()) {
       var snapshot = names.snapshot(path);
       if (VolumeTags.copySourceIn(snapshot.tags()).isEmpty()

@@ -120,17 +120,6 @@ public record ReplicationSetupService(LocalServiceContext context) {
       throw new StorageException.AlreadyExists(
           "another system is named '%s'; choose a name with --name".formatted(name));
     }
-    return new HostSettings(name, limited(location, spec.bandwidth()));
-  }
-
-  private static HostSettings.Location limited(
-      HostSettings.Location location, @Nullable String bandwidth) throws StorageException {
-    return bandwidth == null
-        ? location
-        : location
-            .withBandwidth(BandwidthSchedule.parseArgument(bandwidth))
-            .orElseThrow(() ->
-                new StorageException.InvalidArgument(
-                    "a bandwidth limit applies only to a pool on another machine"));
+    return new HostSettings(name, location).withBandwidth(spec.bandwidth());
   }
 }

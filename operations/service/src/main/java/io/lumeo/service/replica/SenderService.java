@@ -5,15 +5,22 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigListEditor;
 import io.lumeo.configuration.settings.RetentionConfigSection;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.service.ConfigurationStore;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.storage.naming.ReplicaTags;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -29,8 +36,14 @@ public record SenderService(LocalServiceContext context) {
   ///
   /// @param retention counts by their keys under `retention:`; empty to leave them
   /// @param maximumAge as the configuration has it; null to leave it
+  /// @param adopted the names of volumes whose present copies become the sender's, as the base of
+  ///   its next ones
   public record SenderSpec(
-      String name, Path publicKey, Map<String, Object> retention, @Nullable String maximumAge) {}
+      String name,
+      Path publicKey,
+      Map<String, Object> retention,
+      @Nullable String maximumAge,
+      List<String> adopted) {}
 
   /// An allowed sender.
   ///
@@ -45,7 +58,7 @@ public record SenderService(LocalServiceContext context) {
   public AllowedSender allow(SenderSpec spec, Path program) throws IOException {
     var key = readKey(spec.publicKey());
     var system = context.locator().locate("");
-    var _ = system.reader().basicInventory();
+    var adoption = adoption(spec, system.names(system.reader().basicInventory()));
     var directory =
         system
             .directory()
@@ -68,6 +81,9 @@ public record SenderService(LocalServiceContext context) {
             : senders.add(keys);
     var after = store.parse(sources);
     replace(store, before.sources(), sources, "allow sender '%s'".formatted(spec.name()));
+    for (var change : context.dryRun() ? List.<Change>of() : adoption) {
+      new ChangeSteps(context, context.open("")).apply(change);
+    }
     context.warnIfNoAgent(after, "copies expire and late ones raise alerts");
     var command =
         Stream.concat(
@@ -91,6 +107,25 @@ public record SenderService(LocalServiceContext context) {
     var store = context.configurationStore("");
     var before = store.sources();
     replace(store, before, senders(before).remove(name), "revoke sender '%s'".formatted(name));
+  }
+
+  /// An incomplete copy cannot be tagged, and would be in the sender's way.
+  private static List<Change> adoption(SenderSpec spec, VolumeNameResolver names)
+      throws StorageException {
+    var changes = new ArrayList<Change>();
+    var tag = ReplicaTags.received(spec.name());
+    for (var volume : spec.adopted()) {
+      var original = SnapshotCopier.originOf(ReplicaService.select(names, volume));
+      for (var copy : names.copiesOf(original)) {
+        var former = new TreeSet<String>();
+        ReplicaTags.senderIn(copy.tags()).map(ReplicaTags::received).ifPresent(former::add);
+        changes.add(
+            copy.isIncompleteCopy()
+                ? new Change.Purge(copy.uuid())
+                : new Change.SetTags(copy.uuid(), new TreeSet<>(Set.of(tag)), former));
+      }
+    }
+    return changes;
   }
 
   private void replace(

@@ -3,8 +3,8 @@ package io.lumeo.compatibility.replica;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.server.InProcessCli;
 import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
