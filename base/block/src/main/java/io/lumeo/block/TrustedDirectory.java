@@ -115,6 +115,25 @@ public final class TrustedDirectory implements Closeable {
     }
   }
 
+  /// Pins a block device by the rules of [#pin], and claims it, so that it cannot be mounted or
+  /// activated until it is closed.
+  ///
+  /// @throws StorageException.Busy if it is mounted, part of an active volume, or already claimed
+  public static PinnedFile pinBlockDevice(Path device) throws IOException {
+    var named = FileStatus.read(device);
+    var real = resolve(device.toAbsolutePath(), named, new ArrayList<>());
+    try (var parent = openParentOf(real)) {
+      parent.requireSingleLink(String.valueOf(real.getFileName()));
+    }
+    var reference = new NativeFileHandle(real, LinuxSyscalls.O_PATH);
+    try {
+      requireSame(device, named, reference.status());
+      return new PinnedFile(reference.reopen(LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_EXCL));
+    } finally {
+      reference.close();
+    }
+  }
+
   /// Opens the directory that contains `file`.
   ///
   /// @throws IOException if it is missing, untrusted or cannot be opened

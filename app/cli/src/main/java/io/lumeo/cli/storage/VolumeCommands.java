@@ -260,14 +260,17 @@ final class VolumeCommands {
   @Command(
       name = "import",
       description = {
-        "Create a volume from a raw, qcow2, VMDK, VDI, VHD or VHDX image file.",
-        "Needs qemu-img. Holes and zeroes take no space. An image with a backing file is refused."
+        "Create a volume from a disk image, a block device or a pipe.",
+        "Reads raw, qcow2, VMDK, VDI, VHD and VHDX with qemu-img. Holes and zeroes take no space. An image with a backing file is refused."
       })
   int importImage(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:][POOL/]NAME.")
           StorageAddress address,
-      @Parameters(paramLabel = "FILE", description = "The image file.") Path file,
+      @Parameters(
+              paramLabel = "FILE",
+              description = "The image file, block device or pipe; - for standard input.")
+          Path file,
       @Option(
               names = "--format",
               paramLabel = "FORMAT",
@@ -282,10 +285,17 @@ final class VolumeCommands {
       @Option(
               names = "--discard-snapshots",
               description = "Import only the current content of an image with internal snapshots.")
-          boolean discardSnapshots)
+          boolean discardSnapshots,
+      @Option(
+              names = "--size",
+              paramLabel = "SIZE",
+              description =
+                  "Exact length of a raw disk in a pipe. Detects a truncated stream, and needs no temporary file.")
+          @Nullable ByteSize size)
       throws IOException {
     var images = new DiskImageService(session.context(options));
-    var reading = new ImportOptions(format, verbatim, discardSnapshots);
+    var reading =
+        new ImportOptions(format, verbatim, discardSnapshots, size == null ? null : size.bytes());
     return session.print(
         options, images.importImage(file, reading, poolOf(address), nameOf(address)));
   }

@@ -12,10 +12,10 @@ import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotDamage;
 import io.lumeo.copies.TargetSpaceChecker;
 import io.lumeo.filesystem.LuksHeader;
-import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.problem.Message;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ProgressActivity;
+import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
@@ -57,25 +57,67 @@ public record DiskImageService(LocalServiceContext context) {
   /// @param dataBytes the part of the disk that is not holes
   public record ExportedImage(String file, ImageFormat format, long sizeBytes, long dataBytes) {}
 
-  /// Creates a volume from an image. The data goes to an incomplete copy, which no client can open,
-  /// and the volume is cloned from that once it is verified.
+  /// Creates a volume from an image file, a block device or a pipe. The data goes to an incomplete
+  /// copy, which no client can open, and the volume is cloned from that once it is verified.
   ///
+  /// @param file `-` for standard input
   /// @param pool its path may be empty if the system has only one thin pool
-  /// @throws IOException if the image is invalid or refers to other files
+  /// @throws IOException if the image is invalid or refers to other files, or the device is in use
   public ChangeSetResult importImage(
       Path file, ImportOptions options, StorageAddress pool, String name) throws IOException {
-    try (var pinned = SourceImage.pin(file)) {
-      return importImage(SourceImage.of(pinned, file, options), file, pool, name);
+    var type = ImportFileType.of(file);
+    var sizeBytes = options.sizeBytes();
+    if (sizeBytes != null && (type != ImportFileType.PIPE || sizeBytes <= 0)) {
+      throw new StorageException.InvalidArgument(
+          "--size is the length of a pipe, and must be positive; to enlarge a volume, resize it after the import");
+    }
+    if (type == ImportFileType.PIPE) {
+      return importPipe(file, options, pool, name);
+    }
+    try (var pinned =
+        type == ImportFileType.BLOCK_DEVICE
+            ? TrustedDirectory.pinBlockDevice(file)
+            : TrustedDirectory.pin(file)) {
+      var image = SourceImage.of(pinned, file, options);
+      return importImage(image, file, context.open(pool.system()), pool, name);
     }
   }
 
-  private ChangeSetResult importImage(
-      SourceImage image, Path file, StorageAddress pool, String name) throws IOException {
+  private ChangeSetResult importPipe(
+      Path file, ImportOptions options, StorageAddress pool, String name) throws IOException {
     var handle = context.open(pool.system());
+    if (options.sizeBytes() == null) {
+      // Rejects the name before the pipe is consumed.
+      var thinPool = targetOf(handle, pool).pool();
+      var _ =
+          handle
+              .host()
+              .system()
+              .plan(new Change.CreateVolume(thinPool.uuid(), name, 1 << 20, new TreeSet<>()));
+    }
+    var spoolDirectory =
+        context.secrets().variable("TMPDIR").filter(it -> !it.isEmpty()).orElse("/var/tmp");
+    try (var pipe = new ImportPipe(file)) {
+      ImportSource source;
+      try (var progress = context.progress(ProgressActivity.TRANSFER)) {
+        source = pipe.source(options, Path.of(spoolDirectory), progress);
+      }
+      return importImage(source, pipe.name(), handle, pool, name);
+    }
+  }
+
+  private static SnapshotCopyTarget targetOf(StorageSystemHandle handle, StorageAddress pool)
+      throws IOException {
     SnapshotCopyRun.checkReadable(handle.host());
+    return SnapshotCopyTarget.on(
+        handle.host(), Optional.of(pool.path()).filter(it -> !it.isEmpty()));
+  }
+
+  private ChangeSetResult importImage(
+      ImportSource image, Path file, StorageSystemHandle handle, StorageAddress pool, String name)
+      throws IOException {
     var system = handle.host().system();
-    var target =
-        SnapshotCopyTarget.on(handle.host(), Optional.of(pool.path()).filter(it -> !it.isEmpty()));
+    var target = targetOf(handle, pool);
     var creation =
         new Change.CreateVolume(target.pool().uuid(), name, image.sizeBytes(), new TreeSet<>());
     if (context.dryRun()) {
@@ -97,8 +139,7 @@ public record DiskImageService(LocalServiceContext context) {
             copy,
             image.sizeBytes(),
             range -> report(progress, "verify", range, image.sizeBytes()),
-            address -> List.of("compare", "-F", "raw", image.qemuName(), address));
-        image.requireUnchanged(file);
+            image::verify);
         changes.applyOrThrow(system, new Change.CompleteCopy(copy));
         var tags =
             target.pool().supports(StorageCapability.HOST_ENCRYPTION)
@@ -172,7 +213,13 @@ public record DiskImageService(LocalServiceContext context) {
                 handle.host(),
                 snapshot,
                 title,
-                () -> read(system, snapshot, volume.sizeBytes(), listener, convert),
+                () ->
+                    read(
+                        system,
+                        snapshot,
+                        volume.sizeBytes(),
+                        listener,
+                        device -> QemuImg.run(device, convert)),
                 _ -> title);
         try (var written = FileChannel.open(partial)) {
           written.force(true);
@@ -258,7 +305,7 @@ public record DiskImageService(LocalServiceContext context) {
 
   /// Stops before the pool is full, because that would stall its other volumes.
   private void write(
-      SourceImage image, SnapshotCopyTarget target, String copy, ProgressMonitor progress)
+      ImportSource image, SnapshotCopyTarget target, String copy, ProgressMonitor progress)
       throws StorageException {
     var system = target.host().system();
     var space = new TargetSpaceChecker(system, target.pool());
@@ -276,25 +323,22 @@ public record DiskImageService(LocalServiceContext context) {
             }
             checkedBytes[0] -= needed;
           };
-      qemuImg(
-          new RangeChannelDevice(channel, List.of(), listener),
-          address ->
-              List.of("convert", "-n", "--target-is-zero", "-O", "raw", image.qemuName(), address));
+      transfer(new RangeChannelDevice(channel, List.of(), listener), image::copyTo);
     }
   }
 
-  /// Lets `qemu-img` read a snapshot, and returns the bytes that are not holes.
+  /// Lets a transfer read a snapshot, and returns the bytes that are not holes.
   private long read(
       StorageSystem system,
       String snapshot,
       long sizeBytes,
       RangeChannelDevice.TransferListener listener,
-      Function<String, List<String>> arguments)
+      DeviceTransfer reader)
       throws StorageException {
     var data = system.data().delta(snapshot, null).alignedToSectors(sizeBytes).written();
     try (var channel =
         system.data().open(snapshot, List.of(new VolumeRange(0, sizeBytes)), false)) {
-      qemuImg(new RangeChannelDevice(channel, data, listener), arguments);
+      transfer(new RangeChannelDevice(channel, data, listener), reader);
     }
     return VolumeRange.totalBytes(data);
   }
@@ -308,19 +352,22 @@ public record DiskImageService(LocalServiceContext context) {
     progress.report(activity, range.end(), totalBytes);
   }
 
-  /// @param arguments gets the NBD URI of the device
-  private void qemuImg(RangeChannelDevice device, Function<String, List<String>> arguments)
+  private interface DeviceTransfer {
+    void run(RangeChannelDevice device) throws IOException;
+  }
+
+  private static void transfer(RangeChannelDevice device, DeviceTransfer transfer)
       throws StorageException {
-    try (var server = TemporaryNbdServer.start(device)) {
+    try {
       try {
-        QemuImg.run(arguments.apply(server.address()));
+        transfer.run(device);
       } finally {
-        device.rethrowFailure(); // the cause, if qemu-img has failed
+        device.rethrowFailure(); // the cause, if the transfer has failed
       }
     } catch (StorageException e) {
       throw e;
     } catch (IOException e) {
-      throw StorageException.withContext("serve the volume to qemu-img", e);
+      throw StorageException.withContext("transfer the disk", e);
     }
   }
 }

@@ -5,7 +5,6 @@ import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.PinnedFile;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.volume.ImageContainer;
@@ -27,12 +26,14 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// An untrusted image file that refers to no other file.
+/// An untrusted image in a file or on a block device, which refers to no other file.
 ///
 /// @param file the path of a [PinnedFile]
+/// @param name its name in messages
 /// @param sizeBytes the size of its disk, in whole sectors
 /// @param changedAt its `ctime` before it was checked
-record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime changedAt) {
+record SourceImage(Path file, Path name, ImportFormat format, long sizeBytes, FileTime changedAt)
+    implements ImportSource {
   /// From QEMU's `docs/interop/qcow2.txt`; big-endian. The last field exists from version 3.
   private static final StructLayout QCOW2_HEADER =
       MemoryLayout.structLayout(
@@ -64,16 +65,6 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime chan
   /// The last bytes of an MBR, which a GPT disk also has.
   private static final short MBR_SIGNATURE = 0x55aa;
 
-  /// Opens a file without following another user's link to a file that this user does not own.
-  static PinnedFile pin(Path path) throws IOException {
-    if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
-      throw new StorageException.NotFound(
-          "%s is not a readable regular file; check the path, which follows the volume's name"
-              .formatted(path));
-    }
-    return TrustedDirectory.pin(path);
-  }
-
   /// Checks a file. The header is read here, because even `qemu-img info` may open the files that
   /// it names (CVE-2024-4467).
   ///
@@ -81,14 +72,17 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime chan
   static SourceImage of(PinnedFile pinned, Path name, ImportOptions options) throws IOException {
     var file = pinned.path();
     var changedAt = changeTimeOf(file);
-    if (options.verbatim() && options.format() != null && options.format() != ImportFormat.RAW) {
+    var format = formatOf(ImageContainer.of(file), name, options, defaultFormat(file, name));
+    if (format != ImportFormat.RAW && options.format() == null && !Files.isRegularFile(file)) {
+      // The guest that had the device may have written that header.
       throw invalid(
-          name, "cannot be imported both verbatim and as " + options.format().extension());
+          name,
+          "starts like a %1$s image; import it with --format %1$s, or with --verbatim if it is a raw disk"
+              .formatted(format.extension()));
     }
-    var format = options.verbatim() ? ImportFormat.RAW : formatOf(file, name, options.format());
     long bytes =
         switch (format) {
-          case RAW -> Files.size(file);
+          case RAW -> ImageContainer.sizeBytes(file);
           case QCOW2 -> qcow2Bytes(file, name, options.discardSnapshots());
           case VMDK -> {
             requireWholeVmdk(file, name);
@@ -104,12 +98,27 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime chan
       throw invalid(name, "is empty or has an invalid size; check that it is complete");
     }
     long sectors = Math.ceilDiv(bytes, BlockDevice.SECTOR_BYTES);
-    return new SourceImage(file, format, sectors * BlockDevice.SECTOR_BYTES, changedAt);
+    return new SourceImage(file, name, format, sectors * BlockDevice.SECTOR_BYTES, changedAt);
+  }
+
+  @Override
+  public void copyTo(RangeChannelDevice volume) throws IOException {
+    var source = qemuName(file, format);
+    QemuImg.run(
+        volume,
+        address -> List.of("convert", "-n", "--target-is-zero", "-O", "raw", source, address));
+  }
+
+  @Override
+  public void verify(RangeChannelDevice volume) throws IOException {
+    var source = qemuName(file, format);
+    QemuImg.run(volume, address -> List.of("compare", "-F", "raw", source, address));
+    requireUnchanged();
   }
 
   /// Checks that what has been read is one state of the file, and the one whose header was checked.
-  void requireUnchanged(Path name) throws IOException {
-    if (!changeTimeOf(file).equals(changedAt)) {
+  void requireUnchanged() throws IOException {
+    if (Files.isRegularFile(file) && !changeTimeOf(file).equals(changedAt)) {
       throw new StorageException.Busy(
           "%s was modified during the import, so nothing was created; stop the program that writes it"
               .formatted(name));
@@ -121,11 +130,23 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime chan
   }
 
   /// Returns the format that the option or the extension names, if the content agrees. Without
-  /// either, a container is recognized by its signature, and a raw `.img` by its partition table.
-  private static ImportFormat formatOf(Path file, Path name, @Nullable ImportFormat given)
-      throws IOException {
+  /// either, a container is recognized by its signature.
+  ///
+  /// @param unmarked the format of content without a signature or a name; empty to refuse that
+  static ImportFormat formatOf(
+      Optional<ImageContainer> container,
+      Path name,
+      ImportOptions options,
+      Optional<ImportFormat> unmarked)
+      throws StorageException {
+    var given = options.format();
+    if (options.verbatim()) {
+      if (given != null && given != ImportFormat.RAW) {
+        throw invalid(name, "cannot be imported both verbatim and as " + given.extension());
+      }
+      return ImportFormat.RAW;
+    }
     var named = Optional.ofNullable(given).or(() -> ImportFormat.ofExtension(name));
-    var container = ImageContainer.of(file);
     if (container.isPresent()) {
       var format = container.get().format();
       var remedy =
@@ -146,24 +167,29 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime chan
           "has no %s header; check that it is complete, or specify its format with --format"
               .formatted(named.get().extension()));
     }
+    return named
+        .or(() -> unmarked)
+        .orElseThrow(() ->
+            invalid(
+                name,
+                "has no known image header; if it is a raw disk, import it with --format raw"));
+  }
+
+  /// A block device is a raw disk, and so is an `.img` with a partition table.
+  private static Optional<ImportFormat> defaultFormat(Path file, Path name) throws IOException {
     boolean isPartitioned =
         readSector(file, 0).getShort(BlockDevice.SECTOR_BYTES - Short.BYTES) == MBR_SIGNATURE;
-    if (named.isEmpty() && !(isPartitioned && name.toString().endsWith(".img"))) {
-      throw invalid(
-          name, "has no known image header; if it is a raw disk, import it with --format raw");
-    }
-    return ImportFormat.RAW;
+    return Optional.of(ImportFormat.RAW)
+        .filter(
+            _ -> !Files.isRegularFile(file) || (isPartitioned && name.toString().endsWith(".img")));
   }
 
   /// The file name for `qemu-img`, which fixes the format and rules out a backing file.
-  String qemuName() {
-    return qemuName(file, format);
-  }
-
   private static String qemuName(Path file, ImportFormat format) {
     var options = new HashMap<String, @Nullable Object>();
+    var protocol = Files.isRegularFile(file) ? "file" : "host_device";
     options.put("driver", format.driver());
-    options.put("file", Map.of("driver", "file", "filename", file.toString()));
+    options.put("file", Map.of("driver", protocol, "filename", file.toString()));
     if (format == ImportFormat.QCOW2 || format == ImportFormat.VMDK) {
       options.put("backing", null);
     }
@@ -195,7 +221,8 @@ record SourceImage(Path file, ImportFormat format, long sizeBytes, FileTime chan
 
   /// QEMU would read the parent's part of a differencing disk as zeroes.
   private static void requireWholeVhd(Path file, Path name) throws IOException {
-    var footer = readSector(file, Math.max(0, Files.size(file) - BlockDevice.SECTOR_BYTES));
+    var footer =
+        readSector(file, Math.max(0, ImageContainer.sizeBytes(file) - BlockDevice.SECTOR_BYTES));
     if (footer.getInt(VHD_TYPE_OFFSET) == VHD_DIFFERENCING) {
       throw incomplete(name);
     }

@@ -51,10 +51,24 @@ public record ImageContainer(
           new ImageContainer("a VHD image", ImportFormat.VHD, LAST_SECTOR, "conectix"),
           new ImageContainer("a DMG image", null, LAST_SECTOR, "koly\0\0\0\4"));
 
-  /// Returns the kind of a regular file; empty if it looks like a raw disk.
+  /// Returns the kind of a file or block device; empty if it looks like a raw disk.
   public static Optional<ImageContainer> of(Path file) throws IOException {
-    var first = text(file, 0);
-    var last = text(file, Math.max(0, Files.size(file) + LAST_SECTOR));
+    return of(text(file, 0), text(file, Math.max(0, sizeBytes(file) + LAST_SECTOR)));
+  }
+
+  /// Returns the kind of a stream, as far as its start reveals it.
+  public static Optional<ImageContainer> ofFirstSector(byte[] sector) {
+    return of(new String(sector, ISO_8859_1), "");
+  }
+
+  /// Returns the size of a regular file or a block device.
+  public static long sizeBytes(Path file) throws IOException {
+    try (var channel = Files.newByteChannel(file)) {
+      return channel.size();
+    }
+  }
+
+  private static Optional<ImageContainer> of(String first, String last) {
     return ALL.stream()
         .filter(it ->
             it.offset < 0

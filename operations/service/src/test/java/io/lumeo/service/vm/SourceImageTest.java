@@ -3,6 +3,7 @@ package io.lumeo.service.vm;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.service.volume.ImportFormat;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,16 +18,17 @@ class SourceImageTest {
       throws IOException {
     var file = Files.write(directory.resolve("disk.raw"), new byte[4096]);
     var modified = Files.getLastModifiedTime(file);
-    try (var pinned = SourceImage.pin(file)) {
-      var image = SourceImage.of(pinned, file, new ImportOptions(ImportFormat.RAW, false, false));
-      image.requireUnchanged(file);
+    try (var pinned = TrustedDirectory.pin(file)) {
+      var image =
+          SourceImage.of(pinned, file, new ImportOptions(ImportFormat.RAW, false, false, null));
+      image.requireUnchanged();
 
       do { // until the kernel's clock has ticked
         Files.write(file, new byte[] {1}, StandardOpenOption.WRITE);
         Files.setLastModifiedTime(file, modified);
       } while (Files.getAttribute(file, "unix:ctime").equals(image.changedAt()));
 
-      assertThatThrownBy(() -> image.requireUnchanged(file))
+      assertThatThrownBy(image::requireUnchanged)
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("modified during the import");
     }

@@ -10,6 +10,7 @@ import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPOutputStream;
@@ -149,6 +151,66 @@ class DiskImagesIT {
     assertFails("must be a raw disk", "volume", "create", "disk", "4M", "--external-origin", image);
     lumeo("volume", "import", "disk", image).expectSuccess();
 
+    var copy = directory.resolve("copy.raw");
+    lumeo("volume", "export", "disk", copy).expectSuccess();
+    assertThat(copy).hasSameBinaryContentAs(raw);
+  }
+
+  @Test
+  void pipesAreImportedWithTheirHoles() {
+    var raw = create("disk.raw", "raw", "200M", "-P 1 0 4k", "-P 2 4095k 5k", "-P 3 204799k 1k");
+    var vmdk = directory.resolve("disk.vmdk");
+    qemuImg("convert", "-O", "vmdk", "-o", "subformat=streamOptimized", raw, vmdk);
+
+    shell("cat disk.raw | lumeo volume import sized - --size 200M").expectSuccess();
+    shell("lumeo volume import spooled <(cat disk.raw)").expectSuccess();
+    shell("cat disk.vmdk | lumeo volume import container -").expectSuccess();
+
+    for (var name : List.of("sized", "spooled", "container")) {
+      var copy = directory.resolve(name + ".raw");
+      lumeo("volume", "export", name, copy).expectSuccess();
+      assertThat(copy).hasSize(200 * MIB);
+      qemuImg("compare", "-f", "raw", "-F", "raw", raw, copy);
+    }
+    assertThat(directory.resolve("spool")).isEmptyDirectory();
+  }
+
+  @Test
+  void badPipesCreateNothing() throws IOException {
+    var raw = create("disk.raw", "raw", "2M", "-P 1 0 2M");
+    qemuImg("create", "-f", "qcow2", "-b", raw, "-F", "raw", directory.resolve("backed.qcow2"));
+
+    Map.of(
+            "head -c 1M disk.raw | lumeo volume import bad - --size 2M", "ended after 1048576 of",
+            "cat disk.raw | lumeo volume import bad - --size 1M", "has more than",
+            "gzip <disk.raw | lumeo volume import bad -", "standard input is a gzip file",
+            "cat backed.qcow2 | lumeo volume import bad -", "has a backing file",
+            "true | lumeo volume import bad -", "is empty")
+        .forEach((command, error) -> assertThat(shell(command).stderr()).contains(error));
+    assertThat(listing()).doesNotContain("bad");
+  }
+
+  @Test
+  void aBlockDeviceIsImportedUnlessItIsMounted() throws IOException {
+    var raw = create("disk.raw", "raw", "8M");
+    ExternalTool.named("mkfs.ext4").run("-q", raw).expectSuccess();
+    var device = ExternalTool.named("losetup").run("--find", "--show", raw).stdout().strip();
+    try {
+      var mountPoint = Files.createDirectory(directory.resolve("mnt"));
+      ExternalTool.named("mount").run(device, mountPoint).expectSuccess();
+      try {
+        assertFails("mounted", "volume", "import", "disk", device);
+      } finally {
+        ExternalTool.named("umount").run(mountPoint).expectSuccess();
+      }
+      var link = Files.createSymbolicLink(directory.resolve("link"), Path.of(device));
+      lumeo("volume", "import", "disk", link).expectSuccess();
+
+      ExternalTool.named("chown").run("--no-dereference", "nobody", link).expectSuccess();
+      assertFails("refusing to follow", "volume", "import", "other", link);
+    } finally {
+      ExternalTool.named("losetup").run("--detach", device).expectSuccess();
+    }
     var copy = directory.resolve("copy.raw");
     lumeo("volume", "export", "disk", copy).expectSuccess();
     assertThat(copy).hasSameBinaryContentAs(raw);
@@ -297,6 +359,15 @@ class DiskImagesIT {
     var all = new ArrayList<>(List.of(words));
     all.addAll(List.of("--dir", directory.resolve("pool")));
     return InProcessCli.run(all.toArray());
+  }
+
+  /// Runs the real launcher, which must pass on standard input and other descriptors.
+  private ExternalTool.Result shell(String script) {
+    return ExternalTool.named("bash")
+        .with("PATH", RepositoryPaths.path(Path.of("bin")) + ":" + System.getenv("PATH"))
+        .with("LUMEO_DIR", directory.resolve("pool").toString())
+        .with("TMPDIR", directory.resolve("spool").toString())
+        .run("-c", "cd \"$0\" && mkdir -p spool && " + script, directory);
   }
 
   private static void qemuImg(Object... arguments) {
