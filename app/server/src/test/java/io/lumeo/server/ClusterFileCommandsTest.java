@@ -18,6 +18,7 @@ import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.lang.foreign.MemorySegment;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -86,6 +87,42 @@ class ClusterFileCommandsTest {
     assertThat(directory.resolve("back")).hasContent("one");
     assertThat(cluster.run("client status").output()).containsPattern("files: +[1-9]");
     assertThat(cluster.lumeo("audit list")).contains("file.delete", "file.restore");
+  }
+
+  @Test
+  void aRepeatedUploadOfADirectorySendsOnlyTheChanges() throws Exception {
+    var tree = Files.createDirectories(directory.resolve("tree/empty")).resolveSibling("");
+    for (int i = 0; i < 30; i++) {
+      var parent = Files.createDirectories(tree.resolve("d " + i % 3));
+      Files.writeString(parent.resolve("f" + i), "file " + i);
+    }
+    Files.writeString(tree.resolve("top"), "old");
+    Files.write(tree.resolve("large"), new byte[17 << 20]);
+    Files.createSymbolicLink(tree.resolve("link"), directory.resolve("one"));
+
+    assertThat(cluster.lumeo("client upload DIR/tree copies/ --resumable"))
+        .contains("uploaded 32 files", "to /copies/tree/; 0 unchanged, 1 skipped");
+    assertThat(cluster.lumeo("client list copies/ --recursive"))
+        .contains("copies/tree/d 2/f29", "copies/tree/empty/")
+        .doesNotContain("link");
+
+    Files.writeString(tree.resolve("top"), "new");
+    Files.delete(tree.resolve("link"));
+    asks("client upload DIR/tree copies/tree");
+    assertThat(cluster.lumeo("client download copies/tree/top -")).isEqualTo("old");
+    assertThat(cluster.lumeo("client upload DIR/tree copies/tree --yes"))
+        .contains("uploaded 1 file", "31 unchanged");
+    assertThat(cluster.lumeo("client download copies/tree/top -")).isEqualTo("new");
+  }
+
+  @Test
+  void aNameThatIsNotUtf8FailsAfterTheOtherFiles() throws Exception {
+    var tree = Files.createDirectory(directory.resolve("latin"));
+    Files.writeString(tree.resolve("plain"), "plain");
+    Files.createFile(Path.of(URI.create(tree.toUri() + "caf%E9")));
+
+    assertThat(cluster.run("client upload DIR/latin").output()).contains("UTF-8", "1 failed");
+    assertThat(cluster.lumeo("client download latin/plain -")).isEqualTo("plain");
   }
 
   @Test

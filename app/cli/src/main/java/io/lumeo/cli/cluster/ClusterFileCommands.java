@@ -59,12 +59,13 @@ public final class ClusterFileCommands {
   @Command(
       name = "upload",
       description = {
-        "Upload a file and print its ID.",
-        "Uploads are atomic. An interrupted upload is discarded unless it is resumable."
+        "Upload a file and print its ID, or upload a directory tree.",
+        "The upload of a file is atomic. An interrupted one is discarded unless it is resumable."
+            + " In a directory, unchanged files and links are skipped."
       })
   void upload(
       @Mixin ClusterOptions options,
-      @Parameters(index = "0", paramLabel = "FILE", description = "Local file or pipe.")
+      @Parameters(index = "0", paramLabel = "FILE", description = "Local file, pipe or directory.")
           Path source,
       @Parameters(
               index = "1",
@@ -90,6 +91,10 @@ public final class ClusterFileCommands {
           boolean yes)
       throws IOException {
     var given = Objects.requireNonNullElse(metadata, Map.<String, String>of());
+    if (Files.isDirectory(source)) {
+      print(options, files(options, yes).uploadDirectory(source, target, given, resumable));
+      return;
+    }
     var file = files(options, yes).upload(source, target, given, resumable);
     session.printer(options).done(Long.toString(file.id()), file);
   }

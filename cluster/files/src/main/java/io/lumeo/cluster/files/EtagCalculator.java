@@ -45,13 +45,15 @@ public final class EtagCalculator {
     return multipart(parts.stream().map(MultipartUpload.Part::etag).toList());
   }
 
-  static String multipart(List<String> etags) {
+  /// Returns the ETag of a file from those of its parts.
+  public static String multipart(List<String> etags) {
     var digest = digest();
     etags.forEach(etag -> digest.update(HexFormat.of().parseHex(etag)));
     return of(digest) + "-" + etags.size();
   }
 
-  static boolean isMultipart(String etag) {
+  /// Whether an ETag is that of a multipart upload.
+  public static boolean isMultipart(String etag) {
     return etag.contains("-");
   }
 

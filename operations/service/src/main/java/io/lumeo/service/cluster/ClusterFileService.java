@@ -70,10 +70,29 @@ public record ClusterFileService(SelectedCluster cluster) {
         files -> {
           var path = FileNameResolver.target(files, source, target);
           var precondition = new FileChangePlanner(files, cluster).confirmReplace(path);
-          try (var transfer = transfer(files)) {
+          try (var bar = cluster.context().progress(ProgressActivity.STEPS);
+              var transfer = new FileTransfer(files, bar, stop())) {
             return resumable
                 ? transfer.uploadInParts(source, path, metadata, precondition)
                 : transfer.upload(source, path, metadata, precondition);
+          }
+        });
+  }
+
+  /// Stores the files of a local directory tree that the cluster does not have yet.
+  ///
+  /// @param target the directory's new path; if it is empty or ends with a slash, its parent
+  public FileChangeResult uploadDirectory(
+      Path source, String target, Map<String, String> metadata, boolean resumable)
+      throws IOException {
+    cluster.context().requireNoDryRun("an upload");
+    return withFiles(
+        "upload " + source,
+        files -> {
+          try (var bar = cluster.context().progress(ProgressActivity.STEPS);
+              var transfer = new FileTransfer(files, ProgressMonitor.none(), stop())) {
+            return new DirectoryUpload(files, transfer, cluster.context(), bar, metadata, resumable)
+                .run(source, FileNameResolver.targetDirectory(source, target));
           }
         });
   }
@@ -89,7 +108,8 @@ public record ClusterFileService(SelectedCluster cluster) {
           if (FileNameResolver.holdsData(local)) {
             cluster.context().confirm(local + " will be overwritten");
           }
-          try (var transfer = transfer(files)) {
+          try (var bar = cluster.context().progress(ProgressActivity.STEPS);
+              var transfer = new FileTransfer(files, bar, stop())) {
             transfer.download(found, local);
           }
           return found;
@@ -292,9 +312,5 @@ public record ClusterFileService(SelectedCluster cluster) {
     } finally {
       watcher.interrupt();
     }
-  }
-
-  private FileTransfer transfer(VersionedFileStore files) {
-    return new FileTransfer(files, cluster.context().progress(ProgressActivity.STEPS), stop());
   }
 }

@@ -124,6 +124,14 @@ final class FileNameResolver {
     return intoDirectory ? directory + source.getFileName() : path;
   }
 
+  /// The directory that the files of an uploaded directory go to. Unlike with `cp`, it does not
+  /// depend on what exists, so a repeated upload goes to the same place.
+  static String targetDirectory(Path source, String given) {
+    var name = source.toAbsolutePath().normalize().getFileName();
+    boolean keepsName = name != null && (given.isEmpty() || given.endsWith("/"));
+    return keepsName ? path(given) + name + "/" : asDirectory(given);
+  }
+
   /// Returns the local path of a download. The remote path is untrusted, so only its last component
   /// is used, and never one that resolves to a device or a link.
   static Path local(FileVersion file, Path target) throws StorageException {

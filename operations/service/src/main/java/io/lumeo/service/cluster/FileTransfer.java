@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.DurableFiles;
-import io.lumeo.service.CloseableProgressMonitor;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.StopSignal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -24,16 +24,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Transfers one file between this machine and a cluster. Until it is closed, Ctrl-C interrupts the
-/// creating thread so that it can clean up.
+/// Transfers files between this machine and a cluster. Until it is closed, Ctrl-C interrupts the
+/// creating thread so that it can clean up. Thread-safe if its monitor is.
 final class FileTransfer implements AutoCloseable {
-  private static final long MIN_PART_BYTES = 16 << 20;
+  static final long MIN_PART_BYTES = 16 << 20;
 
   private final VersionedFileStore files;
-  private final CloseableProgressMonitor bar;
+  private final ProgressMonitor bar;
   private final Thread watcher;
 
-  FileTransfer(VersionedFileStore files, CloseableProgressMonitor bar, StopSignal stop) {
+  FileTransfer(VersionedFileStore files, ProgressMonitor bar, StopSignal stop) {
     this.files = files;
     this.bar = bar;
     var worker = Thread.currentThread();
@@ -72,8 +72,7 @@ final class FileTransfer implements AutoCloseable {
       var stored = new HashMap<Integer, MultipartUpload.Part>();
       files.parts(upload).forEach(part -> stored.put(part.number(), part));
       long sizeBytes = local.before.size();
-      long partBytes =
-          Math.ceilDiv(sizeBytes, MIN_PART_BYTES * MultipartUpload.MAX_PARTS) * MIN_PART_BYTES;
+      long partBytes = partBytes(sizeBytes);
       var parts = new ArrayList<MultipartUpload.Part>();
       for (long at = 0; at < sizeBytes; at += partBytes) {
         var part = stored.get(parts.size() + 1);
@@ -84,6 +83,25 @@ final class FileTransfer implements AutoCloseable {
         parts.add(part);
       }
       return files.completeUpload(upload, parts, Map.of(), precondition);
+    }
+  }
+
+  /// Whether a local file has the size and the ETag of a version. One that another client has
+  /// uploaded in parts of another size counts as different.
+  boolean hasContentOf(Path source, FileVersion file) throws IOException {
+    try (var local = new UploadSource(source)) {
+      if (local.before.size() != file.sizeBytes()) {
+        return false;
+      }
+      if (!EtagCalculator.isMultipart(file.etag())) {
+        return EtagCalculator.of(local.next(Long.MAX_VALUE)).equals(file.etag());
+      }
+      long partBytes = partBytes(file.sizeBytes());
+      var etags = new ArrayList<String>();
+      for (long at = 0; at < file.sizeBytes(); at += partBytes) {
+        etags.add(EtagCalculator.of(local.next(partBytes)));
+      }
+      return EtagCalculator.multipart(etags).equals(file.etag());
     }
   }
 
@@ -98,7 +116,10 @@ final class FileTransfer implements AutoCloseable {
   @Override
   public void close() {
     watcher.interrupt();
-    bar.close();
+  }
+
+  private static long partBytes(long sizeBytes) {
+    return Math.ceilDiv(sizeBytes, MIN_PART_BYTES * MultipartUpload.MAX_PARTS) * MIN_PART_BYTES;
   }
 
   private long resume(String path, Map<String, String> metadata) throws IOException {
@@ -132,10 +153,6 @@ final class FileTransfer implements AutoCloseable {
     UploadSource(Path path) throws IOException {
       this.path = path;
       before = Files.readAttributes(path, BasicFileAttributes.class);
-      if (before.isDirectory()) {
-        throw new StorageException.InvalidArgument(
-            path + " is a directory; upload its files, or an archive of it");
-      }
       channel = FileChannel.open(path);
     }
 

@@ -121,8 +121,9 @@ public sealed interface ClusterFileChange {
   /// @param bucket the directory name, without a slash
   record EnableVersioning(String bucket) implements ClusterFileChange {}
 
-  /// Cleans up after a deleted bucket: removes its lifecycle rules and, if it has no versions, its
-  /// Object Lock configuration and a rule that is exactly as [EnableVersioning] created it.
+  /// Cleans up after a deleted bucket: removes its lifecycle rules and public prefixes and, if it
+  /// is empty, its quota, its Object Lock configuration and a rule that is exactly as
+  /// [EnableVersioning] created it.
   record EndVersioning(String bucket) implements ClusterFileChange {}
 
   record SetProperty(String key, @Nullable String expected, @Nullable String value)
@@ -130,7 +131,7 @@ public sealed interface ClusterFileChange {
 
   // Object Lock, tags and lifecycle rules
 
-  /// A change for Object Lock, lifecycle rules or tags.
+  /// A change for Object Lock, lifecycle rules, tags, quotas or public access.
   sealed interface S3Change extends ClusterFileChange {}
 
   /// Enables Object Lock until the bucket is deleted, and sets the default retention. Fails with
@@ -157,6 +158,15 @@ public sealed interface ClusterFileChange {
 
   /// Deletes a file like [Delete] if a lifecycle rule has expired its current version.
   record ExpireObject(String path) implements S3Change {}
+
+  /// Limits the size of a bucket, and counts a page of its existing files. The caller repeats it
+  /// until the [BucketQuota] is complete. A write beyond the limit fails with `REFUSED`.
+  ///
+  /// @param limitBytes 0 to remove the quota
+  record SetBucketQuota(String bucket, long limitBytes) implements S3Change {}
+
+  /// Replaces the [PublicPrefixes] of a bucket.
+  record SetPublicPrefixes(String bucket, List<String> prefixes) implements S3Change {}
 
   // Segments
 
