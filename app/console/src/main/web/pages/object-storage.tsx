@@ -3,7 +3,7 @@ import type { AccessKey, DirectoryPage, IssuedKey, S3Bucket } from '../api/clust
 import { refresh, useResource } from '../api/live.ts';
 import type { Role } from '../api/model.ts';
 import { change } from '../api/request.ts';
-import { bytes } from '../format.ts';
+import { bytes, parseBytes } from '../format.ts';
 import { Action } from '../components/action.tsx';
 import type { Closing } from '../components/dialog.tsx';
 import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
@@ -19,6 +19,7 @@ import { Suggested } from '../components/suggested.tsx';
 /** The S3 buckets, files and access keys of a cluster. */
 
 const PAGE_SIZE = 100;
+const SEPARATOR = ',';
 const KEY_DAYS = [0, 1, 30, 90, 365];
 
 /** The prefix is one segment of the address, since `..` and an empty name are valid in it. */
@@ -33,16 +34,22 @@ export function Buckets({ system }: { system: string }) {
   return (
     <Section title={t.objects.buckets} about={t.objects.bucketsAbout} actions={create}>
       <Lines of={buckets} empty={<Empty title={t.objects.noBuckets} />}>
-        {({ name, createdAt, keepsVersions }) => (
-          <Line key={name} title={<Link href={directoryAddress(system, `${name}/`)}>{name}</Link>} about={keepsVersions ? t.objects.versioned : t.objects.unversioned}>
-            {createdAt && (
-              <span>
-                {t.created} <Time at={createdAt} />
-              </span>
-            )}
-            {may('administrator') && <DeleteButton name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.bucketLoss} />}
-          </Line>
-        )}
+        {(bucket) => {
+          const { name, createdAt, keepsVersions, quotaBytes, usedBytes, publicPrefixes } = bucket;
+          return (
+            <Line key={name} title={<Link href={directoryAddress(system, `${name}/`)}>{name}</Link>} about={keepsVersions ? t.objects.versioned : t.objects.unversioned}>
+              {publicPrefixes.length > 0 && <State tone="warning">{t.objects.isPublic(publicPrefixes.join(t.marks.list))}</State>}
+              {quotaBytes !== null && <span>{t.objects.usage(bytes(usedBytes), bytes(quotaBytes))}</span>}
+              {createdAt && (
+                <span>
+                  {t.created} <Time at={createdAt} />
+                </span>
+              )}
+              <Opener label={t.change} of={name} needs="administrator" dialog={(onClose) => <EditBucket path={path} bucket={bucket} onClose={onClose} />} />
+              {may('administrator') && <DeleteButton name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.bucketLoss} />}
+            </Line>
+          );
+        }}
       </Lines>
     </Section>
   );
@@ -55,6 +62,23 @@ function NewBucket({ path, onClose }: Closing & { path: string }) {
   return (
     <Dialog title={t.objects.newBucket} action={t.create} isReady={name !== ''} onClose={onClose} onDo={create}>
       <TextField label={t.name} hint={t.objects.bucketNameHint} value={name} onChange={setName} />
+    </Dialog>
+  );
+}
+
+/** Sends only the edited fields, because their text does not represent every value exactly. */
+function EditBucket({ path, bucket, onClose }: Closing & { path: string; bucket: S3Bucket }) {
+  const { t } = useMessages();
+  const [quota, setQuota] = useState<string | null>(null);
+  const [prefixes, setPrefixes] = useState<string | null>(null);
+  const quotaBytes = quota === null ? null : quota.trim() === '' ? 0 : parseBytes(quota) || null;
+  const isInvalid = quota !== null && quotaBytes === null;
+  const publicPrefixes = prefixes?.split(SEPARATOR).flatMap((prefix) => prefix.trim() || []) ?? null;
+  const save = (): Promise<void> => change('PATCH', path + to(bucket.name), { quotaBytes, publicPrefixes }).then(() => refresh(path));
+  return (
+    <Dialog title={t.changes.of(t.change, bucket.name)} action={t.save} isReady={!isInvalid && (quota ?? prefixes) !== null} onClose={onClose} onDo={save}>
+      <TextField label={t.objects.quota} hint={t.objects.quotaHint} error={isInvalid ? t.sizeError : undefined} value={quota ?? (bucket.quotaBytes === null ? '' : bytes(bucket.quotaBytes))} onChange={setQuota} />
+      <TextField label={t.objects.publicPrefixes} hint={t.objects.publicHint} value={prefixes ?? bucket.publicPrefixes.join(SEPARATOR)} onChange={setPrefixes} />
     </Dialog>
   );
 }
@@ -165,9 +189,14 @@ function NewKey({ path, onClose, onIssued }: Closing & { path: string; onIssued:
   const [role, setRole] = useState<Role>('operator');
   const [limits, setLimits] = useState('');
   const [days, setDays] = useState(0);
+  const [id, setId] = useState('');
+  const [secret, setSecret] = useState('');
   const create = async (): Promise<void> => {
     const prefixes = limits.split(',').flatMap((limit) => limit.trim() || []);
-    onIssued(await change<IssuedKey>('POST', path, { name, role, prefixes, validForSeconds: days === 0 ? null : days * 86_400 }));
+    const issued = await change<IssuedKey>('POST', path, { name, role, prefixes, validForSeconds: days === 0 ? null : days * 86_400, ...(id && { id, secret }) });
+    if (!id) {
+      onIssued(issued);
+    }
     await refresh(path);
   };
   return (
@@ -176,6 +205,8 @@ function NewKey({ path, onClose, onIssued }: Closing & { path: string; onIssued:
       <Choice label={t.settings.role} hint={t.objects[role]} value={role} onChange={setRole} of={ROLES.map((each) => [each, t.roles[each]])} />
       <TextField label={t.settings.scopes} hint={t.objects.prefixesHint} value={limits} onChange={setLimits} />
       <Choice label={t.settings.expires} value={days} onChange={setDays} of={KEY_DAYS.map((each) => [each, each === 0 ? t.never : t.days(each)])} />
+      <TextField label={t.objects.oldId} hint={t.objects.oldIdHint} value={id} onChange={setId} />
+      {id && <TextField label={t.backups.fields.secretAccessKey} type="password" autoComplete="new-password" value={secret} onChange={setSecret} />}
     </Dialog>
   );
 }

@@ -191,6 +191,11 @@ class ClusterApiTest {
     assertThat(api.send("POST", SYSTEM + "/s3-buckets", "{\"name\": \"A\"}").statusCode())
         .isEqualTo(400);
     assertThat(ask("GET", "/s3-buckets", "", "")).contains("photos");
+    var settings = "{\"quotaBytes\": 4096, \"publicPrefixes\": [\"/\"]}";
+    ask("PATCH", "/s3-buckets/{bucket}", "photos", settings);
+    assertThat(ask("GET", "/s3-buckets", "", "")).contains("4096");
+    assertThat(api.send("PATCH", SYSTEM + "/s3-buckets/nope", settings).statusCode())
+        .isEqualTo(404);
     ask("DELETE", "/s3-buckets/{bucket}", "photos", "");
     assertThat(api.send("DELETE", SYSTEM + "/s3-buckets/photos", "").statusCode()).isEqualTo(404);
 
@@ -226,6 +231,10 @@ class ClusterApiTest {
     assertThat(ask("GET", "/keys", "", "")).contains("app").doesNotContain(secret);
     ask("POST", "/keys/{key}/confirm", "app", "");
     ask("DELETE", "/keys/{key}", "app", "");
+    var kept = "{\"name\": \"app\", \"role\": \"viewer\", \"id\": \"old\", \"secret\": \"%s\"}";
+    assertThat(api.ask("POST", SYSTEM + "/keys", kept.formatted(secret)))
+        .containsEntry("secret", secret);
+    ask("DELETE", "/keys/{key}", "old", "");
     assertThat(api.list(SYSTEM + "/keys")).isEmpty();
     assertThat(api.list("/audit").toString())
         .contains(

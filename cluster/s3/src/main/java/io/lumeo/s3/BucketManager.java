@@ -3,6 +3,7 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.files.BucketQuota;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
@@ -10,6 +11,7 @@ import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.LifecycleConfig;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.ObjectLockConfig;
+import io.lumeo.cluster.protocol.files.PublicPrefixes;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
@@ -73,7 +75,7 @@ public final class BucketManager {
     if (!isValidName(bucket)) {
       throw new StorageException.InvalidArgument(NAME_RULE);
     }
-    if (isRegistered(bucket) || hasFiles(bucket)) {
+    if (exists(bucket)) {
       throw new StorageException.AlreadyExists("bucket '%s' already exists".formatted(bucket));
     }
     create(bucket);
@@ -92,6 +94,43 @@ public final class BucketManager {
           ? new StorageException.NotFound(text)
           : new StorageException.Busy(text);
     }
+  }
+
+  /// Whether a bucket exists.
+  public boolean exists(String bucket) throws IOException {
+    return isValidName(bucket) && (isRegistered(bucket) || hasFiles(bucket));
+  }
+
+  /// Returns the quota of a bucket, if it has one.
+  public Optional<BucketQuota> quota(String bucket) throws IOException {
+    return files
+        .property(S3PropertyKeys.QUOTA + bucket)
+        .map(value -> S3PropertyKeys.decode(value, BucketQuota.class));
+  }
+
+  /// Limits the size of a bucket, and returns when its files are counted. Can be repeated after an
+  /// interruption.
+  ///
+  /// @param limitBytes 0 to remove the quota
+  public void setQuota(String bucket, long limitBytes) throws IOException {
+    requireAndRegister(bucket);
+    do {
+      files.apply(new ClusterFileChange.SetBucketQuota(bucket, limitBytes));
+    } while (quota(bucket).filter(it -> it.countedThrough() != null).isPresent());
+  }
+
+  /// Returns the prefixes whose objects anyone may download.
+  public PublicPrefixes publicPrefixes(String bucket) throws IOException {
+    return files
+        .property(S3PropertyKeys.PUBLIC + bucket)
+        .map(value -> S3PropertyKeys.decode(value, PublicPrefixes.class))
+        .orElse(PublicPrefixes.NONE);
+  }
+
+  /// Replaces the public prefixes. The bucket is registered, so that they end with its deletion.
+  public void setPublicPrefixes(String bucket, List<String> prefixes) throws IOException {
+    requireAndRegister(bucket);
+    files.apply(new ClusterFileChange.SetPublicPrefixes(bucket, prefixes));
   }
 
   /// Throws `NoSuchBucket` if the bucket does not exist.

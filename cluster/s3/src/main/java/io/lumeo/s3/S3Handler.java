@@ -5,11 +5,12 @@ import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.HttpServerExchange;
 import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.auth.AccessKey;
 import io.lumeo.s3.auth.AccessKeyStore;
-import io.lumeo.s3.auth.AwsSignatureV4;
+import io.lumeo.s3.auth.ChunkSignatureVerifier;
+import io.lumeo.s3.auth.RequestSignature;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -77,7 +78,7 @@ final class S3Handler implements HttpServer.Handler {
       cors = corsHeaders(request);
       return (request.method().equals("OPTIONS")
               ? preflight(request, cors)
-              : route(request, received.exchange(), logger))
+              : route(request, received, logger))
           .with(cors);
     } catch (IOException | RuntimeException e) {
       var error = S3Exception.of(e);
@@ -120,37 +121,59 @@ final class S3Handler implements HttpServer.Handler {
     return S3Response.empty(200);
   }
 
-  private S3Response route(S3Request signed, HttpServerExchange exchange, S3RequestLogger logger)
+  private S3Response route(
+      S3Request signed, io.lumeo.http.HttpServerRequest received, S3RequestLogger logger)
       throws IOException {
-    var request = signed.withQueryHeaders().toPathStyle(domain);
+    var pathStyle = signed.withQueryHeaders().toPathStyle(domain);
+    logger.onParsed(pathStyle);
+    var hostedBucket =
+        pathStyle.path().substring(0, pathStyle.path().length() - signed.path().length());
+    var signature =
+        RequestSignature.parse(signed, hostedBucket + received.rawPath(), clock.instant())
+            .orElse(null);
+    var request = signature == null ? pathStyle : signature.effectiveRequest().toPathStyle(domain);
     logger.onParsed(request);
-    var signature = AwsSignatureV4.parse(signed, clock.instant());
     var names = request.path().substring(1).split("/", 2);
     var key = names.length == 2 ? names[1] : "";
-    var files = prefetch(signature.keyId(), names[0], key);
-    var issued =
-        new AccessKeyStore(files, clock)
-            .findValid(signature.keyId())
-            .orElseThrow(() ->
-                Code.INVALID_ACCESS_KEY_ID.exception(
-                    "the access key is unknown, revoked, expired, or suspended after a restore"));
-    var chain = signature.verify(issued.secret());
-    logger.onAuthenticated(issued.key());
-    exchange.markAuthenticated("key " + signature.keyId());
+    var credential =
+        signature == null
+            ? S3PropertyKeys.PUBLIC + names[0]
+            : S3PropertyKeys.KEY + signature.keyId();
+    if (signature == null) {
+      AnonymousAccess.requireDownload(request, names[0], key);
+    }
+    var files = prefetch(credential, names[0], key);
+    var exchange = received.exchange();
+    AccessKey caller;
+    ChunkSignatureVerifier chain = null;
+    if (signature == null) {
+      caller = AnonymousAccess.authorize(new BucketManager(files, clock), names[0], key);
+    } else {
+      var issued =
+          new AccessKeyStore(files, clock)
+              .findValid(signature.keyId())
+              .orElseThrow(() ->
+                  Code.INVALID_ACCESS_KEY_ID.exception(
+                      "the access key is unknown, revoked, expired, or suspended after a restore"));
+      chain = signature.verify(issued.secret()).orElse(null);
+      caller = issued.key();
+      logger.onAuthenticated(caller);
+    }
+    exchange.markAuthenticated("key " + caller.id());
     var slowClientDetector = new SlowClientDetector(System::nanoTime);
     exchange.setTransferListener(slowClientDetector);
-    var admitted = admission.acquire(signature.keyId(), slowClientDetector, exchange::disconnect);
+    var admitted = admission.acquire(caller.id(), slowClientDetector, exchange::disconnect);
     exchange.onClose(admitted.release());
     if (admitted.queued()) {
       // A change must not be decided by a bucket's versioning state of many seconds ago.
-      files = prefetch(signature.keyId(), names[0], key);
+      files = prefetch(credential, names[0], key);
     }
     var response =
         new S3Router(files, clock)
             .dispatch(
                 new S3RequestContext(
                     request,
-                    issued.key(),
+                    caller,
                     names[0],
                     key,
                     new VerifyingPayloadStream(request, chain),
@@ -163,12 +186,15 @@ final class S3Handler implements HttpServer.Handler {
 
   /// Fetches all metadata that a typical request needs. It is read after the request has arrived
   /// and serves only this request, so reads stay linearizable.
-  private VersionedFileStore prefetch(String keyId, String bucket, String key) throws IOException {
+  ///
+  /// @param credential the property that authorizes the request
+  private VersionedFileStore prefetch(String credential, String bucket, String key)
+      throws IOException {
     return store.prefetch(
         bucket + "/" + key,
         bucket + "/",
         List.of(
-            S3PropertyKeys.KEY + keyId,
+            credential,
             S3PropertyKeys.BUCKET + bucket,
             S3PropertyKeys.VERSIONING + bucket,
             S3PropertyKeys.OBJECT_LOCK + bucket,

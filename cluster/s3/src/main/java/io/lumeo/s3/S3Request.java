@@ -79,7 +79,7 @@ public record S3Request(
   }
 
   /// Moves the `x-amz-` query parameters of a presigned URL to the headers.
-  S3Request withQueryHeaders() {
+  public S3Request withQueryHeaders() {
     var all = new HashMap<>(headers);
     var rest = new HashMap<String, String>();
     query.forEach((name, value) -> {

@@ -49,8 +49,9 @@ public final class VerifyingPayloadStream extends BulkInputStream implements Md5
 
   /// Wraps the body of a request.
   ///
+  /// @param chain null if the request's signature cannot cover chunks
   /// @throws S3Exception if a length or digest header is invalid, or the length exceeds 5 GiB
-  public VerifyingPayloadStream(S3Request request, ChunkSignatureVerifier chain)
+  public VerifyingPayloadStream(S3Request request, @Nullable ChunkSignatureVerifier chain)
       throws S3Exception {
     this.request = request;
     var mode =
@@ -190,13 +191,17 @@ public final class VerifyingPayloadStream extends BulkInputStream implements Md5
     digests.computeIfAbsent(kind, ChecksumAlgorithm::newDigest);
   }
 
-  private static InputStream decode(InputStream body, String mode, ChunkSignatureVerifier chain)
-      throws S3Exception {
+  private static InputStream decode(
+      InputStream body, String mode, @Nullable ChunkSignatureVerifier chain) throws S3Exception {
     return switch (mode) {
       case AwsSignatureV4.UNSIGNED_PAYLOAD -> body;
       case "STREAMING-UNSIGNED-PAYLOAD-TRAILER" -> new AwsChunkedInputStream(body, null);
-      case "STREAMING-AWS4-HMAC-SHA256-PAYLOAD", "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER" ->
-          new AwsChunkedInputStream(body, chain);
+      case "STREAMING-AWS4-HMAC-SHA256-PAYLOAD", "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER" -> {
+        if (chain == null) {
+          throw Code.INVALID_REQUEST.exception("signed chunks need Signature Version 4");
+        }
+        yield new AwsChunkedInputStream(body, chain);
+      }
       default ->
           throw Code.INVALID_ARGUMENT.exception(
               AwsSignatureV4.CONTENT_SHA256

@@ -1,14 +1,19 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
+import io.lumeo.s3.auth.AccessKeyStore.KeyCredentials;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.service.cluster.AccessKeyService;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +26,7 @@ import picocli.CommandLine.Parameters;
 /// `lumeo access-key`: manages a cluster's S3 access keys.
 @Command(name = "access-key", synopsisSubcommandLabel = "COMMAND")
 public final class AccessKeyCommands {
+  private static final int MAX_SECRET_BYTES = 4096;
   private static final List<Column<AccessKeyView>> COLUMNS =
       List.of(
           Column.text("NAME", AccessKeyView::name),
@@ -69,12 +75,28 @@ public final class AccessKeyCommands {
               names = "--valid-for",
               paramLabel = "TIME",
               description = "Lifetime of the key (default: until revoked).")
-          @Nullable Duration validFor)
+          @Nullable Duration validFor,
+      @Option(
+              names = "--id",
+              paramLabel = "ID",
+              description = "Keep the ID that the key had on another server; needs --secret-file.")
+          @Nullable String id,
+      @Option(
+              names = "--secret-file",
+              paramLabel = "FILE",
+              description = "File or pipe with the secret that belongs to --id.")
+          @Nullable Path secretFile)
       throws IOException {
     var limits = Objects.requireNonNullElse(only, List.<String>of());
+    var existing = readCredentials(id, secretFile);
     var issued =
-        new AccessKeyService(options.cluster(session, false)).create(name, role, limits, validFor);
+        new AccessKeyService(options.cluster(session, false))
+            .create(name, role, limits, validFor, existing);
     var printer = printer(options);
+    if (existing != null) {
+      printer.done("key '%s' created with the ID %s".formatted(name, id), issued.key());
+      return;
+    }
     printer.document(
         issued,
         () -> {
@@ -113,6 +135,22 @@ public final class AccessKeyCommands {
       throws IOException {
     var key = new AccessKeyService(options.cluster(session, yes)).revoke(name);
     printer(options).done("key '%s' revoked".formatted(key.name()), key);
+  }
+
+  private static @Nullable KeyCredentials readCredentials(@Nullable String id, @Nullable Path file)
+      throws IOException {
+    if (id == null && file == null) {
+      return null;
+    }
+    if (id == null || file == null) {
+      throw new StorageException.InvalidArgument("specify both --id and --secret-file, or neither");
+    }
+    try (var in = Files.newInputStream(file)) {
+      var text = new String(in.readNBytes(MAX_SECRET_BYTES), StandardCharsets.UTF_8);
+      return new KeyCredentials(id, text.replaceFirst("\\r?\\n\\z", ""));
+    } catch (IOException e) {
+      throw StorageException.from("read " + file, e);
+    }
   }
 
   private ResultPrinter printer(ClusterOptions options) {

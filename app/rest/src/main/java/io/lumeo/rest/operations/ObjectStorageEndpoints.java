@@ -15,6 +15,7 @@ import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.service.cluster.AccessKeyService;
 import io.lumeo.service.cluster.ObjectStorageService;
+import io.lumeo.service.cluster.ObjectStorageService.BucketUpdate;
 import io.lumeo.service.cluster.ObjectStorageService.BucketView;
 import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -56,11 +57,20 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
   ///
   /// @param prefixes each `BUCKET` or `BUCKET/PREFIX`; null or empty for all buckets
   /// @param validForSeconds null until it is revoked
+  /// @param id with `secret`, what the key had on another server; null to generate both
   public record AccessKeyRequest(
       String name,
       UserRole role,
       @Nullable List<String> prefixes,
-      @Nullable Long validForSeconds) {}
+      @Nullable Long validForSeconds,
+      @Nullable String id,
+      @Nullable String secret) {
+    /// Returns the name without the secret.
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
 
   @Override
   public List<ApiRoute> routes() {
@@ -73,6 +83,15 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
             .produces(HttpBodyType.many(BucketView.class)),
         ApiRoute.of("POST", BUCKETS, "creates a bucket", this::createBucket)
             .consumes(HttpBodyType.one(BucketRequest.class)),
+        ApiRoute.of(
+                "PATCH",
+                BUCKETS + "/{bucket}",
+                "sets the quota or the public prefixes of a bucket",
+                this::updateBucket)
+            .requireRole(UserRole.ADMINISTRATOR)
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .consumes(HttpBodyType.one(BucketUpdate.class))
+            .produces(HttpBodyType.one(BucketView.class)),
         ApiRoute.of("DELETE", BUCKETS + "/{bucket}", "deletes an empty bucket", this::deleteBucket)
             .requireRole(UserRole.ADMINISTRATOR),
         ApiRoute.of("GET", FILES, "lists a directory of a cluster", this::listFiles)
@@ -120,6 +139,11 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
   private ApiResponse createBucket(RequestContext call) throws IOException {
     objects(call).createBucket(call.body(BucketRequest.class).name());
     return ApiResponse.noContent();
+  }
+
+  private ApiResponse updateBucket(RequestContext call) throws IOException {
+    return ApiResponse.ok(
+        objects(call).updateBucket(call.pathParam("bucket"), call.body(BucketUpdate.class)));
   }
 
   private ApiResponse deleteBucket(RequestContext call) throws IOException {
@@ -180,13 +204,21 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
       throw new StorageException.InvalidArgument(
           "'validForSeconds' must be between one second and 100 years");
     }
+    var id = wanted.id();
+    var secret = wanted.secret();
+    if ((id == null) != (secret == null)) {
+      throw new StorageException.InvalidArgument("specify both 'id' and 'secret', or neither");
+    }
     var issued =
         keys(call)
             .create(
                 wanted.name(),
                 wanted.role(),
                 Objects.requireNonNullElse(wanted.prefixes(), List.of()),
-                seconds == null ? null : Duration.ofSeconds(seconds));
+                seconds == null ? null : Duration.ofSeconds(seconds),
+                id == null || secret == null
+                    ? null
+                    : new AccessKeyStore.KeyCredentials(id, secret));
     return ApiResponse.ok(issued).withRecordable(issued.key());
   }
 

@@ -57,11 +57,13 @@ public final class ClusterMetadataCommandCodec {
     }
   }
 
-  /// The oldest supported version whose masters can read and enforce the command. No command is
-  /// newer than the previous version yet; `LogFormatTest` fails until a new one is distinguished
-  /// here.
+  /// The oldest supported version whose masters can read and enforce the command.
   public static ProtocolVersion requiredVersion(ClusterMetadataCommand command) {
-    return ProtocolVersion.PREVIOUS;
+    return command instanceof ClusterMetadataCommand.ChangeFiles files
+            && (files.change() instanceof ClusterFileChange.SetBucketQuota
+                || files.change() instanceof ClusterFileChange.SetPublicPrefixes)
+        ? new ProtocolVersion(1, 5)
+        : ProtocolVersion.PREVIOUS;
   }
 
   private static void write(BinaryEncoder out, ClusterMetadataCommand command) {

@@ -83,11 +83,13 @@ final class RpcAccessPolicy {
   }
 
   /// A gateway serves files and buckets. It may fetch an access key to verify a signature, but
-  /// cannot list keys or change keys or rules.
+  /// cannot list keys or change keys, rules, quotas or public prefixes.
   private static boolean isForGateways(ClusterFileRequest<?> request) {
     return switch (request) {
       case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetRule _),
           ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetRuleReplicas _),
+          ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetBucketQuota _),
+          ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetPublicPrefixes _),
           ClusterFileRequest.ApplyChange(_, ClusterFileChange.RemoveRule _) ->
           false;
       case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) ->

@@ -151,6 +151,10 @@ record AuditLoggingService(
           audited(bucket, Map.of("config", config));
       case ClusterFileChange.ConfigureLifecycle(var bucket, var config) ->
           audited(bucket, Map.of("config", config));
+      case ClusterFileChange.SetBucketQuota(var bucket, var limitBytes) ->
+          audited(bucket, Map.of("limitBytes", limitBytes));
+      case ClusterFileChange.SetPublicPrefixes(var bucket, var prefixes) ->
+          audited(bucket, Map.of("prefixes", prefixes));
       case ClusterFileChange.PurgeBypassingGovernance(var id) ->
           audited(versionPath, Map.of("version", id));
       case ClusterFileChange.SetLegalHold(var id, var on) ->

@@ -37,7 +37,8 @@ public final class AccessKeyStore {
   private static final String ID_PREFIX = "LUMEO";
   private static final int ID_DIGITS = 15;
   private static final int SECRET_DIGITS = 40;
-  private static final Pattern ID = Pattern.compile(ID_PREFIX + "[0-9A-F]{" + ID_DIGITS + "}");
+  private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@+-]{2,127}");
+  private static final Pattern SECRET = Pattern.compile("[ -~]{8,128}");
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
   private final VersionedFileStore files;
@@ -52,6 +53,15 @@ public final class AccessKeyStore {
     }
   }
 
+  /// The ID and the secret of a key.
+  public record KeyCredentials(String id, String secret) {
+    /// Returns the ID without the secret.
+    @Override
+    public String toString() {
+      return id;
+    }
+  }
+
   public AccessKeyStore(VersionedFileStore files, InstantSource clock) {
     this.files = files;
     this.clock = clock;
@@ -61,10 +71,15 @@ public final class AccessKeyStore {
   ///
   /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
   /// @param validFor null for no expiry
-  /// @throws StorageException.AlreadyExists if the name is in use
-  /// @throws StorageException.InvalidArgument if the name or a limit is invalid
+  /// @param existing the credentials that the key had on another server; null to generate them
+  /// @throws StorageException.AlreadyExists if the name or the ID is in use
+  /// @throws StorageException.InvalidArgument if the name, a limit or the credentials are invalid
   public IssuedAccessKey create(
-      String name, UserRole role, List<String> limits, @Nullable Duration validFor)
+      String name,
+      UserRole role,
+      List<String> limits,
+      @Nullable Duration validFor,
+      @Nullable KeyCredentials existing)
       throws IOException {
     if (!NAME.matcher(name).matches()) {
       throw new StorageException.InvalidArgument(
@@ -75,12 +90,22 @@ public final class AccessKeyStore {
     for (var limit : limits) {
       prefixes.add(prefix(limit));
     }
-    if (all().stream().anyMatch(key -> key.name().equals(name))) {
-      throw new StorageException.AlreadyExists(
-          "key '%s' already exists; choose another name or revoke the existing key"
-              .formatted(name));
+    var credentials = existing == null ? generate() : validate(existing);
+    var id = credentials.id();
+    // Commands find a key by either.
+    for (var other : all()) {
+      var taken = List.of(other.name(), other.id());
+      if (taken.contains(name)) {
+        throw new StorageException.AlreadyExists(
+            "key '%s' already exists; choose another name or revoke the existing key"
+                .formatted(name));
+      }
+      if (taken.contains(id)) {
+        throw new StorageException.AlreadyExists(
+            "key '%s' already has the name or ID '%s'; revoke it first"
+                .formatted(other.name(), id));
+      }
     }
-    var id = ID_PREFIX + SecretGenerator.next().substring(0, ID_DIGITS).toUpperCase(Locale.ROOT);
     var now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     var key =
         new AccessKey(
@@ -90,7 +115,7 @@ public final class AccessKeyStore {
             List.copyOf(prefixes),
             now,
             validFor == null ? null : now.plus(validFor));
-    var issued = new IssuedAccessKey(key, SecretGenerator.next().substring(0, SECRET_DIGITS));
+    var issued = new IssuedAccessKey(key, credentials.secret());
     files.setProperty(
         S3PropertyKeys.KEY + id, null, Json.writeString(JsonRecordMapper.toTree(issued)));
     return issued;
@@ -177,6 +202,25 @@ public final class AccessKeyStore {
     var issued = parse(stored.get());
     var end = issued.key().expiresAt();
     return end == null || clock.instant().isBefore(end) ? Optional.of(issued) : Optional.empty();
+  }
+
+  private static KeyCredentials generate() {
+    return new KeyCredentials(
+        ID_PREFIX + SecretGenerator.next().substring(0, ID_DIGITS).toUpperCase(Locale.ROOT),
+        SecretGenerator.next().substring(0, SECRET_DIGITS));
+  }
+
+  /// The messages quote neither, in case they were swapped.
+  private static KeyCredentials validate(KeyCredentials given) throws StorageException {
+    if (!ID.matcher(given.id()).matches()) {
+      throw new StorageException.InvalidArgument(
+          "invalid key ID: use 3 to 128 letters, digits and characters from [._@+-]");
+    }
+    if (!SECRET.matcher(given.secret()).matches()) {
+      throw new StorageException.InvalidArgument(
+          "invalid secret: use one line of 8 to 128 printable ASCII characters");
+    }
+    return given;
   }
 
   private static boolean isSuspended(String stored) {

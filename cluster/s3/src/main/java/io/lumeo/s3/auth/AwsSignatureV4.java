@@ -19,13 +19,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// The AWS Signature Version 4 of a request, from its `Authorization` header or presigned URL. Any
 /// region is accepted.
-public final class AwsSignatureV4 {
+public final class AwsSignatureV4 implements RequestSignature {
   public static final String CONTENT_SHA256 = "x-amz-content-sha256";
   public static final String UNSIGNED_PAYLOAD = "UNSIGNED-PAYLOAD";
   static final DateTimeFormatter TIME =
@@ -77,10 +78,6 @@ public final class AwsSignatureV4 {
     }
     if (header.isEmpty() && algorithm.equals(ALGORITHM)) {
       return parseQuery(request, now);
-    }
-    if (header.isEmpty() && algorithm.isEmpty() && request.parameter("Signature").isEmpty()) {
-      throw Code.ACCESS_DENIED.exception(
-          "the request is not signed; anonymous access is not supported");
     }
     throw Code.INVALID_REQUEST.exception(
         "the request must be signed exactly once, using AWS Signature Version 4 (%s)"
@@ -143,15 +140,18 @@ public final class AwsSignatureV4 {
     return Code.ACCESS_DENIED.exception("the request has no valid X-Amz-Date or Date");
   }
 
+  @Override
   public String keyId() {
     return keyId;
   }
 
-  /// Verifies the signature.
-  ///
-  /// @return the chain that verifies the chunks of the body
-  /// @throws S3Exception if the signature does not match or an `x-amz-` header is unsigned
-  public ChunkSignatureVerifier verify(String secret) throws S3Exception {
+  @Override
+  public S3Request effectiveRequest() {
+    return request.withQueryHeaders();
+  }
+
+  @Override
+  public Optional<ChunkSignatureVerifier> verify(String secret) throws S3Exception {
     for (var name : request.headers().keySet()) {
       if (name.startsWith("x-amz-")
           && !name.equals(CONTENT_SHA256)
@@ -162,7 +162,7 @@ public final class AwsSignatureV4 {
     var chain = new ChunkSignatureVerifier(secret, TIME.format(time), scope);
     chain.verifyRequest(
         ChecksumAlgorithm.SHA256.compute(canonicalRequest().getBytes(UTF_8)), value);
-    return chain;
+    return Optional.of(chain);
   }
 
   private String canonicalRequest() {

@@ -22,23 +22,23 @@ public final class S3SigningKey {
   public S3SigningKey(String secret, String scope) {
     var derived = ("AWS4" + secret).getBytes(UTF_8);
     for (var part : scope.split("/", -1)) {
-      derived = hmac(derived, part);
+      derived = hmac(HMAC, derived, part);
     }
     key = derived;
   }
 
   /// The signature of these lines, in hexadecimal.
   public String sign(String... lines) {
-    return HexFormat.of().formatHex(hmac(key, String.join("\n", lines)));
+    return HexFormat.of().formatHex(hmac(HMAC, key, String.join("\n", lines)));
   }
 
-  private static byte[] hmac(byte[] key, String text) {
+  static byte[] hmac(String algorithm, byte[] key, String text) {
     try {
-      var mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(key, HMAC));
+      var mac = Mac.getInstance(algorithm);
+      mac.init(new SecretKeySpec(key, algorithm));
       return mac.doFinal(text.getBytes(UTF_8));
     } catch (GeneralSecurityException e) {
-      throw new AssertionError("this JDK does not provide " + HMAC, e);
+      throw new AssertionError("this JDK does not provide " + algorithm, e);
     }
   }
 }

@@ -178,7 +178,8 @@ public class AwsSignatureV4Test {
 
   private static String read(S3Request request, Instant now) throws IOException {
     var payload =
-        new VerifyingPayloadStream(request, AwsSignatureV4.parse(request, now).verify(SECRET));
+        new VerifyingPayloadStream(
+            request, AwsSignatureV4.parse(request, now).verify(SECRET).orElseThrow());
     return new String(payload.enableChecksum(null, _ -> {}).readAllBytes(), UTF_8);
   }
 

@@ -24,15 +24,22 @@ public record AccessKeyService(SelectedCluster cluster) {
   ///
   /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
   /// @param validFor null until it is revoked
+  /// @param existing the credentials that the key had on another server; null to generate them
   public AccessKeyStore.IssuedAccessKey create(
-      String name, UserRole role, List<String> limits, @Nullable Duration validFor)
+      String name,
+      UserRole role,
+      List<String> limits,
+      @Nullable Duration validFor,
+      AccessKeyStore.@Nullable KeyCredentials existing)
       throws IOException {
     return cluster.change(
         "key.create",
         "keys/" + name,
         "create access key %s with role %s for %s"
             .formatted(name, JsonRecordMapper.enumName(role), describePrefixes(limits)),
-        () -> withKeys("create the key", keys -> keys.create(name, role, limits, validFor)));
+        () ->
+            withKeys(
+                "create the key", keys -> keys.create(name, role, limits, validFor, existing)));
   }
 
   /// Enables a key that a restore has suspended.

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.PublicPrefixes;
 import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.problem.RemedyAction;
@@ -36,9 +37,18 @@ public final class FileChangeHandler {
   private static final int MAX_PROPERTY_BYTES = 20 << 10;
   private static final int MAX_CHECKSUM_LENGTH = 100;
 
+  /// The properties that have changes of their own.
+  private static final List<String> MANAGED_PROPERTIES =
+      List.of(
+          S3PropertyKeys.OBJECT_LOCK,
+          S3PropertyKeys.LIFECYCLE,
+          S3PropertyKeys.QUOTA,
+          S3PropertyKeys.PUBLIC);
+
   private final FileMetadataTables files;
   private final FileSegmentChangeHandler segments;
   private final ObjectLockPolicy locks;
+  private final BucketQuotaTracker quotas;
   private final LoopCaller loop;
   private final FileNamespaceReader reader;
   private final FileNamespaceWriter writer;
@@ -64,6 +74,7 @@ public final class FileChangeHandler {
     this.files = tables.files;
     this.segments = new FileSegmentChangeHandler(tables, at);
     this.locks = new ObjectLockPolicy(files, at, tables.backups.isExpiryPaused);
+    this.quotas = new BucketQuotaTracker(files);
     this.limitBytes = tables.limits.fileBytes();
 
     this.id = tables.nextCommandIndex();
@@ -78,6 +89,7 @@ public final class FileChangeHandler {
           ClusterFileChange.SetProperty _,
           ClusterFileChange.ConfigureObjectLock _,
           ClusterFileChange.ConfigureLifecycle _,
+          ClusterFileChange.SetPublicPrefixes _,
           ClusterFileChange.CreateSegment _,
           ClusterFileChange.SealSegment _,
           ClusterFileChange.DropSegment _ ->
@@ -142,6 +154,8 @@ public final class FileChangeHandler {
       case ClusterFileChange.PurgeBypassingGovernance c -> purge(c.version(), true);
       case ClusterFileChange.SetObjectTags c -> setTags(c);
       case ClusterFileChange.ConfigureLifecycle c -> configureLifecycle(c);
+      case ClusterFileChange.SetBucketQuota c -> setQuota(c);
+      case ClusterFileChange.SetPublicPrefixes c -> setPublicPrefixes(c);
       case ClusterFileChange.ExpireObject c -> expireObject(c.path());
       case ClusterFileChange.CreateSegment c -> segments.create(c.redundancy());
       case ClusterFileChange.SealSegment c -> segments.seal(c.segment());
@@ -204,7 +218,7 @@ public final class FileChangeHandler {
   private void put(ClusterFileChange.Put change) throws ClusterException {
     var metadata = ClusterFilePaths.validate(change.metadata());
     var spans = spans(change.content());
-    publish(change.path(), change.precondition(), change.content().etag(), metadata, spans);
+    publish(change.path(), change.precondition(), change.content().etag(), metadata, spans, 0);
     releaseContent(change.content(), spans);
   }
 
@@ -216,7 +230,12 @@ public final class FileChangeHandler {
       metadata = S3ObjectMetadata.withoutLock(metadata);
     }
     publish(
-        change.path(), change.precondition(), source.etag(), metadata, reader.spans(source.id()));
+        change.path(),
+        change.precondition(),
+        source.etag(),
+        metadata,
+        reader.spans(source.id()),
+        0);
   }
 
   private FileVersionRow version(long version) throws ClusterException {
@@ -226,15 +245,24 @@ public final class FileChangeHandler {
         .orElseThrow(() -> FileVersion.notFound(version));
   }
 
+  /// @param countedBytes the part of the spans that the bucket's quota already counts
   private void publish(
       String path,
       FilePrecondition precondition,
       String etag,
       SortedMap<String, String> metadata,
-      List<FileSpanRef> spans)
+      List<FileSpanRef> spans,
+      long countedBytes)
       throws ClusterException {
     requireMemory();
     checkPrecondition(precondition, ClusterFilePaths.validate(path));
+    if (quotas.appliesTo(path)) {
+      long freedBytes =
+          overwrites(path, files.rule(path).keepVersions())
+              ? reader.current(path).map(FileVersionRow::sizeBytes).orElse(0L)
+              : 0;
+      quotas.requireSpace(path, FileSpanRef.totalBytes(spans) - countedBytes - freedBytes);
+    }
     var packed = FileVersionRow.pack(etag, locks.withDefaultRetention(path, metadata));
     var row = FileVersionRow.of(id, path, at.toEpochMilli(), packed, spans, false);
     replace(row, spans, files.rule(path).keepVersions());
@@ -265,13 +293,16 @@ public final class FileChangeHandler {
     return id;
   }
 
+  /// Under Object Lock, removal is left to expiry, which does not trust a clock that has jumped.
+  private boolean overwrites(String path, Duration keepReplaced) {
+    return keepReplaced.isZero() && !locks.isEnabled(path);
+  }
+
   private void replace(FileVersionRow row, List<FileSpanRef> spans, Duration keepReplaced) {
     var replaced = reader.latest(row.path());
-    // Under Object Lock, removal is left to expiry, which does not trust a clock that has jumped.
     if (replaced.isPresent()
-        && keepReplaced.isZero()
         && !replaced.get().deleteMarker()
-        && !locks.isEnabled(row.path())) {
+        && overwrites(row.path(), keepReplaced)) {
       writer.overwrite(replaced.get(), row, spans);
     } else {
       writer.push(
@@ -380,6 +411,12 @@ public final class FileChangeHandler {
             change.content().etag(),
             change.checksum(),
             at);
+    long replacedBytes =
+        reader
+            .part(change.upload(), change.number())
+            .map(MultipartUpload.Part::sizeBytes)
+            .orElse(0L);
+    quotas.requireSpace(row.upload.path(), part.sizeBytes() - replacedBytes);
     writer.putPart(row, part, spans);
     maintenance.onPartAdded(row.upload, spans);
     releaseContent(change.content(), spans);
@@ -411,7 +448,8 @@ public final class FileChangeHandler {
         change.precondition(),
         change.etag(),
         ClusterFilePaths.validate(metadata),
-        spans);
+        spans,
+        FileSpanRef.totalBytes(spans));
     writer.removeUpload(row);
   }
 
@@ -504,6 +542,10 @@ public final class FileChangeHandler {
   private void endVersioning(String bucket) throws ClusterException {
     var directory = directory(bucket);
     writer.onHeap(() -> files.setProperty(S3PropertyKeys.LIFECYCLE + bucket, null));
+    writer.onHeap(() -> files.setProperty(S3PropertyKeys.PUBLIC + bucket, null));
+    if (quotas.appliesTo(directory) && reader.firstCurrent(directory).isEmpty()) {
+      writer.onHeap(() -> files.setProperty(BucketQuotaTracker.key(directory), null));
+    }
     var rule = files.rules.get(directory);
     if (rule != null && rule.keepVersions().isPositive() && !reader.hasVersions(directory)) {
       writer.onHeap(() -> {
@@ -551,7 +593,7 @@ public final class FileChangeHandler {
   private void setProperty(ClusterFileChange.SetProperty change) throws ClusterException {
     var key = ClusterFilePaths.validate(change.key());
     var value = change.value();
-    if (key.startsWith(S3PropertyKeys.OBJECT_LOCK) || key.startsWith(S3PropertyKeys.LIFECYCLE)) {
+    if (MANAGED_PROPERTIES.stream().anyMatch(key::startsWith)) {
       throw invalid("property %s cannot be set directly; use the S3 API".formatted(key));
     }
     if (key.startsWith(S3PropertyKeys.VERSIONING) && isSuspended(value)) {
@@ -649,6 +691,31 @@ public final class FileChangeHandler {
       files.setProperty(key, value);
       files.startExpiryScan(directory(change.bucket()));
     }
+  }
+
+  private void setQuota(ClusterFileChange.SetBucketQuota change) throws ClusterException {
+    var directory = directory(change.bucket());
+    if (change.limitBytes() < 0) {
+      throw invalid("a quota must not be negative");
+    }
+    var value =
+        change.limitBytes() == 0
+            ? null
+            : S3PropertyKeys.encode(quotas.advance(directory, change.limitBytes()));
+    writer.onHeap(() -> files.setProperty(BucketQuotaTracker.key(directory), value));
+  }
+
+  private void setPublicPrefixes(ClusterFileChange.SetPublicPrefixes change)
+      throws ClusterException {
+    var key = S3PropertyKeys.PUBLIC + ClusterFilePaths.bucket(directory(change.bucket()));
+    var value =
+        change.prefixes().isEmpty()
+            ? null
+            : S3PropertyKeys.encode(new PublicPrefixes(change.prefixes()));
+    if (value != null) {
+      requireSpace(key, files.properties.get(key), value);
+    }
+    files.setProperty(key, value);
   }
 
   private void expireObject(String path) throws ClusterException {

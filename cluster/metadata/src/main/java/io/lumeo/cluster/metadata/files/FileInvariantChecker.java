@@ -1,6 +1,7 @@
 package io.lumeo.cluster.metadata.files;
 
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ public final class FileInvariantChecker {
     var checker = new FileInvariantChecker(tables.files);
     checker.checkVersions();
     checker.checkSpans();
+    checker.checkQuotas();
     for (var segment : tables.files.segments.values()) {
       var volume = tables.volumes.get(segment.volume());
       checker.check(
@@ -87,6 +89,13 @@ public final class FileInvariantChecker {
     }
     current.ifPresent(
         row -> check(row.dueMillis() <= retention.currentDue(row), path, "would expire late"));
+  }
+
+  private void checkQuotas() {
+    for (var key : files.properties(S3PropertyKeys.QUOTA).keySet()) {
+      var directory = key.substring(S3PropertyKeys.QUOTA.length()) + "/";
+      check(new BucketQuotaTracker(files).isAccurate(directory), key, "has the wrong usage");
+    }
   }
 
   private void checkSpans() {

@@ -37,10 +37,12 @@ public record FileNamespaceReader(KeyValueReader store) {
   public Optional<FileVersionRow> version(long id) {
     return Optional.ofNullable(store.get(FileTable.VERSION_PATHS.key(id)))
         .map(FileNamespaceReader::text)
-        .flatMap(path ->
-            current(path)
-                .filter(row -> row.id() == id)
-                .or(() -> row(FileTable.historyKey(path, id))));
+        .flatMap(
+            path -> current(path).filter(row -> row.id() == id).or(() -> noncurrent(path, id)));
+  }
+
+  Optional<FileVersionRow> noncurrent(String path, long id) {
+    return row(FileTable.historyKey(path, id));
   }
 
   public FileVersion view(FileVersionRow row) {
@@ -57,6 +59,11 @@ public record FileNamespaceReader(KeyValueReader store) {
   /// The current versions, by path.
   Stream<FileVersionRow> allCurrent() {
     return rows(FileTable.CURRENT.key(), FileTable.CURRENT.end());
+  }
+
+  /// The first path with a prefix that has a current version.
+  Optional<String> firstCurrent(String prefix) {
+    return firstPath(FileTable.CURRENT.key(prefix), FileTable.CURRENT.end(prefix));
   }
 
   /// The noncurrent versions and delete markers of a path, the newest first.

@@ -31,6 +31,7 @@ public final class FileNamespaceWriter {
   private final KeyValueStore store;
   private final FileNamespaceReader reader;
   private final FileVersionRetention retention;
+  private final BucketQuotaTracker quotas;
   private final Map<Long, FileSpan> stagedSpans = new HashMap<>();
   private final List<Runnable> heapUpdates = new ArrayList<>();
 
@@ -48,6 +49,7 @@ public final class FileNamespaceWriter {
     this.store = files.store;
     this.reader = new FileNamespaceReader(store);
     this.retention = new FileVersionRetention(files);
+    this.quotas = new BucketQuotaTracker(files);
   }
 
   /// Applies the collected changes to the heap. Must run on the event loop.
@@ -99,7 +101,7 @@ public final class FileNamespaceWriter {
     if (isCurrent(row)) {
       removeCurrent(row);
     } else {
-      store.delete(FileTable.historyKey(row.path(), id));
+      removeHistory(row);
     }
     forget(row);
     var newest =
@@ -115,7 +117,7 @@ public final class FileNamespaceWriter {
     } else if (latest.trashed() && !restores && !(row.trashed() && row.deleteMarker())) {
       remove(latest.id()); // its marker has expired or was purged
     } else {
-      store.delete(FileTable.historyKey(latest.path(), latest.id()));
+      removeHistory(latest);
       makeCurrent(latest.withTrashed(false));
     }
   }
@@ -239,11 +241,24 @@ public final class FileNamespaceWriter {
   private void makeCurrent(FileVersionRow row) {
     putCurrent(row);
     onHeap(() -> files.countFile(row.sizeBytes(), 1));
+    countQuota(row.path(), row.sizeBytes());
   }
 
   private void removeCurrent(FileVersionRow row) {
     store.delete(FileTable.CURRENT.key(row.path()));
     onHeap(() -> files.countFile(row.sizeBytes(), -1));
+    countQuota(row.path(), -row.sizeBytes());
+  }
+
+  private void removeHistory(FileVersionRow row) {
+    store.delete(FileTable.historyKey(row.path(), row.id()));
+    countQuota(row.path(), -BucketQuotaTracker.bytesOf(row));
+  }
+
+  private void countQuota(String path, long bytes) {
+    if (bytes != 0) {
+      onHeap(() -> quotas.countVersions(path, bytes));
+    }
   }
 
   private void putCurrent(FileVersionRow row) {
@@ -251,6 +266,11 @@ public final class FileNamespaceWriter {
   }
 
   private void putHistory(FileVersionRow row, long dueMillis) {
+    if (quotas.appliesTo(row.path())) {
+      long before =
+          reader.noncurrent(row.path(), row.id()).map(BucketQuotaTracker::bytesOf).orElse(0L);
+      countQuota(row.path(), BucketQuotaTracker.bytesOf(row) - before);
+    }
     store.put(FileTable.historyKey(row.path(), row.id()), indexed(row, dueMillis).encode());
   }
 
@@ -306,7 +326,7 @@ public final class FileNamespaceWriter {
     store.put(
         FileTable.PARTS.key(upload.upload.id(), part.number()),
         new BinaryEncoder().json(part).drain());
-    countPart(part, 1);
+    countPart(upload, part, 1);
     onHeap(() -> upload.recordActivity(part.modifiedAt()));
   }
 
@@ -318,10 +338,11 @@ public final class FileNamespaceWriter {
   private void removePart(MultipartUploadRow upload, MultipartUpload.Part part) {
     store.delete(FileTable.PARTS.key(upload.upload.id(), part.number()));
     removeSpanList(part.id());
-    countPart(part, -1);
+    countPart(upload, part, -1);
   }
 
-  private void countPart(MultipartUpload.Part part, int sign) {
+  private void countPart(MultipartUploadRow upload, MultipartUpload.Part part, int sign) {
+    onHeap(() -> quotas.countParts(upload.upload.path(), sign * part.sizeBytes()));
     countBytes(sign * (300L + part.checksum().length()));
   }
 

@@ -28,6 +28,14 @@ public final class S3PropertyKeys {
   /// them.
   public static final String CORS = "s3/cors/";
 
+  /// The prefix of a bucket's [BucketQuota], followed by the bucket name. The masters keep its
+  /// usage current.
+  public static final String QUOTA = "s3/quota/";
+
+  /// The prefix of a bucket's [PublicPrefixes], followed by the bucket name. Only
+  /// [ClusterFileChange.SetPublicPrefixes] sets it.
+  public static final String PUBLIC = "s3/public/";
+
   /// The prefix of an access key's property, followed by the key id.
   public static final String KEY = "s3/key/";
 
