@@ -116,6 +116,7 @@
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
+    <sshj.version>0.50.0</sshj.version>
     <re2j.version>1.9</re2j.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
 
@@ -240,6 +241,11 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd-jni.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.hierynomus</groupId>
+        <artifactId>sshj</artifactId>
+        <version>${sshj.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.copies {
   requires transitive io.lumeo.storage;
   requires com.github.luben.zstd_jni;
+  requires com.hierynomus.sshj;
   requires java.sql;
   requires java.xml;
   requires org.bouncycastle.provider;

@@ -37,23 +37,25 @@ export function AddRepository({ onClose }: Closing) {
   const { t } = useMessages();
   const [typed, setTyped] = useState({ name: '', address: '', password: '', repeated: '', accessKeyId: '', secretAccessKey: '', region: '' });
   const { name, address, password, repeated, accessKeyId, secretAccessKey, region } = typed;
-  const isDirectory = address.startsWith('/');
+  // These need access to the server's files or SSH keys.
+  const isOfHost = /^(\/|sftp:)/.test(address);
+  const isRest = address.startsWith('rest:');
   const field = (key: keyof typeof typed) => ({ label: t.backups.fields[key], value: typed[key], onChange: (value: string) => setTyped({ ...typed, [key]: value }) });
   // Otherwise a browser fills in the console's own password.
   const secret = { type: 'password', autoComplete: 'new-password' };
-  const access = isDirectory ? {} : { accessKeyId: accessKeyId || null, secretAccessKey: secretAccessKey || null, region: region || null };
+  const access = isOfHost ? {} : { accessKeyId: accessKeyId || null, secretAccessKey: secretAccessKey || null, region: region || null };
   const add = (): Promise<void> => change('POST', '/repositories', { name, address, password, ...access }).then(() => refresh('/repositories', '/configuration'));
   return (
     <Dialog title={t.backups.add} action={t.save} isReady={Boolean(name && address && password) && password === repeated} onClose={onClose} onDo={add}>
       <TextField {...field('name')} />
-      <TextField {...field('address')} hint={isDirectory ? t.backups.directoryHint : t.backups.addressHint} />
-      {isDirectory ? (
+      <TextField {...field('address')} hint={address.startsWith('/') ? t.backups.directoryHint : t.backups.addressHint} />
+      {isOfHost ? (
         <Suggested task="add-repository" name={name} path={address} />
       ) : (
         <>
-          <TextField {...field('accessKeyId')} />
-          <TextField {...field('secretAccessKey')} {...secret} />
-          <TextField {...field('region')} />
+          <TextField {...field('accessKeyId')} {...(isRest && { label: t.backups.fields.restUser })} />
+          <TextField {...field('secretAccessKey')} {...secret} {...(isRest && { label: t.backups.fields.restSecret })} />
+          {!isRest && <TextField {...field('region')} />}
         </>
       )}
       <TextField {...field('password')} {...secret} hint={t.backups.passwordHint} />

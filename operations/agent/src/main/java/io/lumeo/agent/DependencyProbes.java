@@ -48,7 +48,7 @@ final class DependencyProbes implements AutoCloseable {
   private Map<String, ComponentSupervisor.Action> actions(Configuration configuration) {
     var actions = new HashMap<String, ComponentSupervisor.Action>();
     for (var repository : configuration.allRepositories()) {
-      if (!ObjectStores.isBucket(repository.address())) {
+      if (!ObjectStores.isRemote(repository.address())) {
         actions.put(
             RepositorySettings.componentOf(repository.address()),
             () -> touch(Path.of(repository.address())));

@@ -8,6 +8,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.copies.objects.ObjectLockRequest;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.problem.RemedyAction;
@@ -47,7 +48,7 @@ import picocli.CommandLine.TypeConversionException;
     })
 final class BackupCommands {
   static final String REPOSITORY =
-      "A name from 'backup init', a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.";
+      "A name from 'backup init', a directory, s3://BUCKET/PREFIX, or an s3:, sftp: or rest: address of restic.";
   private static final String BACKUP = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.";
   private static final String UPLOAD_LIMIT = "Upload at most SIZE per second.";
   private static final String CACHE_SIZE =
@@ -130,7 +131,7 @@ final class BackupCommands {
               arity = "0..1",
               paramLabel = "ADDRESS",
               description =
-                  "For a new name: a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.")
+                  "For a new name: a directory, s3://BUCKET/PREFIX, or an s3:, sftp: or rest: address of restic.")
           @Nullable String address,
       @Option(names = "--upload-limit", paramLabel = "SIZE", description = UPLOAD_LIMIT)
           @Nullable ByteSize uploadLimit,
@@ -386,7 +387,10 @@ final class BackupCommands {
         options,
         "delete " + what,
         "deleted %s; '%s' frees the space"
-            .formatted(what, options.command(RemedyAction.PRUNE_BACKUPS.of(repository))),
+            .formatted(
+                what,
+                options.command(
+                    RemedyAction.PRUNE_BACKUPS.of(UrlCredentialMasker.mask(repository)))),
         forgotten);
   }
 

@@ -41,7 +41,8 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
   /// A repository to open or create. It holds secrets by value, and can name no password file,
   /// program or environment variable.
   ///
-  /// @param address `s3://BUCKET/PREFIX`, `s3:https://HOST/BUCKET/PREFIX` or an absolute directory
+  /// @param address an absolute directory, or an `s3:`, `sftp:` or `rest:` address
+  /// @param accessKeyId the S3 access key, or the user of a REST server
   public record RepositoryRequest(
       String name,
       String address,
@@ -52,9 +53,9 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
       @Nullable Long uploadBytesPerSecond) {
 
     public RepositoryRequest {
-      if (!address.matches("/\\P{Cc}+|s3:[\\p{Graph}&&[^@?#]]+")) {
+      if (!address.matches("(/|sftp:)\\P{Cc}+|(s3|rest):[\\p{Graph}&&[^@?#]]+")) {
         throw new IllegalArgumentException(
-            "'address' must be s3://BUCKET/PREFIX, s3:https://HOST/BUCKET/PREFIX or an absolute directory");
+            "'address' must be s3://BUCKET/PREFIX, s3:https://HOST/BUCKET/PREFIX, rest:https://HOST/PATH without credentials, sftp:USER@HOST:/PATH or an absolute directory");
       }
       if (Stream.of(accessKeyId, secretAccessKey, region)
           .anyMatch(text -> text != null && !text.matches("\\p{Graph}+"))) {

@@ -236,7 +236,7 @@ public final class ClusterBackupLocation implements Closeable {
       return store;
     }
     boolean isRepository =
-        ObjectStores.isBucket(objects.name()) || ResticRepository.exists(objects);
+        ObjectStores.isRemote(objects.name()) || ResticRepository.exists(objects);
     return isRepository ? repository() : new LocalBackupStore(Path.of(objects.name()));
   }
 

@@ -43,7 +43,7 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
 
   /// Whether a backup is no longer in its directory. This needs no password.
   public static boolean hasVanished(LastBackup last) {
-    return !ObjectStores.isBucket(last.address())
+    return !ObjectStores.isRemote(last.address())
         && Files.notExists(Path.of(last.address(), "snapshots", last.backup()));
   }
 

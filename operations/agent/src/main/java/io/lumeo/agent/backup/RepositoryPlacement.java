@@ -23,7 +23,7 @@ public final class RepositoryPlacement {
   /// @throws StorageException.Refused if it is in the pool's directory, or on one of its volumes
   public static void requireOutside(ManagedHost host, String pool, String address)
       throws StorageException {
-    if (ObjectStores.isBucket(address) || !isLocal(host.settings())) {
+    if (ObjectStores.isRemote(address) || !isLocal(host.settings())) {
       return;
     }
     var inventory = host.system().inventory();

@@ -1,5 +1,6 @@
 package io.lumeo.agent.backup;
 
+import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.SecretReader;
@@ -11,6 +12,7 @@ import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.objects.RestServerUrl;
 import io.lumeo.copies.restic.RepositoryChecker;
 import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.copies.restic.ResticId;
@@ -69,7 +71,26 @@ public final class RepositorySession implements AutoCloseable {
                     : RateLimiter.unlimited());
   }
 
-  /// The process's `AWS_*` and `RESTIC_PASSWORD*` variables, overridden by the settings.
+  /// The settings for an address that a user has given. Credentials in it become the access key, so
+  /// that the address can be shown and stored.
+  public static RepositorySettings settingsAt(String address)
+      throws StorageException.InvalidArgument {
+    if (!ObjectStores.isRestServer(address)) {
+      return RepositorySettings.at(address);
+    }
+    var url = RestServerUrl.parse(address);
+    var user = Optional.ofNullable(url.user());
+    return new RepositorySettings(
+        url.toString(),
+        url.toString(),
+        Optional.empty(),
+        user,
+        user.map(_ -> new SecretSource.Written(Secret.of(url.password()))),
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  /// The process's `AWS_*` and `RESTIC_*` variables, overridden by the settings.
   ///
   /// @throws StorageException.Denied if a secret is unreadable
   public static Function<String, Optional<String>> environment(
@@ -77,10 +98,11 @@ public final class RepositorySession implements AutoCloseable {
     var overrides = new HashMap<String, Optional<String>>();
     settings.region().ifPresent(_ -> overrides.put("AWS_REGION", settings.region()));
     if (settings.accessKeyId().isPresent()) {
+      var secret = Optional.of(read(secrets, settings.secretAccessKey().orElseThrow()));
+      overrides.put("RESTIC_REST_USERNAME", settings.accessKeyId());
+      overrides.put("RESTIC_REST_PASSWORD", secret);
       overrides.put("AWS_ACCESS_KEY_ID", settings.accessKeyId());
-      overrides.put(
-          "AWS_SECRET_ACCESS_KEY",
-          Optional.of(read(secrets, settings.secretAccessKey().orElseThrow())));
+      overrides.put("AWS_SECRET_ACCESS_KEY", secret);
       overrides.put("AWS_SESSION_TOKEN", Optional.empty());
     }
     if (settings.password().isPresent()) {

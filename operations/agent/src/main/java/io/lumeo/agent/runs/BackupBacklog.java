@@ -293,6 +293,9 @@ record BackupBacklog(BackupDestination destination) {
       var kept = keptGroups();
       expired.removeIf(backup -> kept.contains(backup.group()));
     }
+    if (!expired.isEmpty() && destination.session().store().isAppendOnly()) {
+      return List.of(); // its server decides what to keep
+    }
     if (!expired.isEmpty()) {
       var repository = destination.repository();
       var title =

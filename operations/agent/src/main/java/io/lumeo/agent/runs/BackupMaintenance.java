@@ -79,6 +79,9 @@ record BackupMaintenance(
   }
 
   String prune() throws StorageException {
+    if (destination.session().store().isAppendOnly()) {
+      return "skipped: the repository is append-only";
+    }
     return HumanFormat.bytes(
             RepositoryPruner.prune(destination.repository(), destination.progress()).freedBytes())
         + " freed";

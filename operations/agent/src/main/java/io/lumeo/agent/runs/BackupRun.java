@@ -161,7 +161,8 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
           existing.tree().equals(done.backup().tree())
               && existing.name().equals(done.backup().name());
       if ((manifest.isEmpty() || existing.hasWrongData() || isRetagged)
-          && !existing.id().equals(done.backup().id())) {
+          && !existing.id().equals(done.backup().id())
+          && !session.store().isAppendOnly()) {
         session.repository().forget(List.of(existing.resticId()));
       }
       session.catalog().edit(contents -> contents.verifications().remove(existing.id()));

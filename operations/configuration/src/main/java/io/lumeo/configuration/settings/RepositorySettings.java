@@ -27,8 +27,8 @@ public record RepositorySettings(
       ConfigScalarType.matching("lowercase letters, digits, '_' and '-'", NAME_PATTERN);
   static final ConfigScalarType<String> ADDRESS =
       ConfigScalarType.matching(
-          "an absolute directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX",
-          "^(/.+|s3:[^@]+)$");
+          "an absolute directory, s3://BUCKET/PREFIX, s3:https://HOST/BUCKET/PREFIX, sftp:USER@HOST:/PATH, or rest:https://HOST/PATH without credentials",
+          "^(/.+|s3:[^@]+|sftp:(//|[^/]+:).+|rest:https?://[^@]+)$");
   static final List<String> ACCESS_KEYS =
       List.of(
           "password",
@@ -70,12 +70,12 @@ public record RepositorySettings(
         .optional(
             "accessKeyId",
             ConfigScalarTypes.TEXT,
-            "the S3 access key (default: the agent's AWS settings)")
+            "the S3 access key, or the user of a REST server (default: from the agent's environment)")
         .secret(
             "secretAccessKey",
             ConfigScalarTypes.SECRET,
-            "the secret of the S3 access key",
-            "a file containing the secret of the S3 access key")
+            "the secret of that key or user",
+            "a file containing the secret of that key or user")
         .optional(
             "region",
             ConfigScalarTypes.TEXT,

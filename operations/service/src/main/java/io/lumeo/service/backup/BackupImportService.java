@@ -48,9 +48,9 @@ public record BackupImportService(ServiceContext context, String source) {
   ///
   /// @throws StorageException.NotFound if the source has none
   public List<OperationResult> importCluster(String directory) throws IOException {
-    if (ObjectStores.isBucket(directory)) {
+    if (ObjectStores.isRemote(directory)) {
       throw new StorageException.InvalidArgument(
-          "a cluster's backups are imported into a directory; specify one instead of a bucket");
+          "a cluster's backups are imported into a directory; specify one instead of a server");
     }
     try (var store = openSource();
         var progress = context.progress(ProgressActivity.STEPS)) {

@@ -10,6 +10,7 @@ import io.lumeo.configuration.ConfigurationImporter;
 import io.lumeo.configuration.HostAccessSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.backup.RecoveryManifest;
+import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.FileConfigurationStore;
 import io.lumeo.service.config.PoolConfigFiles;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// The planned import of a backup's configuration into the one that covers the recovery's target.
 ///
@@ -95,9 +97,13 @@ record ConfigurationRecovery(
     }
     importer.moveState(state);
     var secrets = state.resolve("repository-" + session.id().substring(0, 16));
+    // The credentials of a REST server may have been part of its address.
+    Function<String, Optional<String>> environment =
+        ObjectStores.isRestServer(session.address())
+            ? RepositorySession.environment(session.settings(), context.secrets())
+            : context.secrets()::variable;
     var spec =
-        RepositorySpec.of(
-            "restored", session.address(), session.password(), null, context.secrets()::variable);
+        RepositorySpec.of("restored", session.address(), session.password(), null, environment);
     boolean hasRepository =
         importer.moveRepository(manifest.repository(), spec.address(), spec.accessKeys(secrets));
     return new ConfigurationRecovery(

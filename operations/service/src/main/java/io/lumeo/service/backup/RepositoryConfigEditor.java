@@ -28,8 +28,15 @@ import java.util.stream.Stream;
 /// which outlast them: one may be the last copy of a password.
 record RepositoryConfigEditor(ServiceContext context) {
   RepositoryView add(RepositorySpec spec, String reason) throws IOException {
-    if (!ObjectStores.isBucket(spec.address())) {
-      context.requireHostAccess("add a repository in a directory");
+    if (ObjectStores.isRestServer(spec.address())) {
+      if (spec.accessKeyId() == null) {
+        context.requireHostAccess("add a REST server without its own user");
+      }
+    } else if (!ObjectStores.isBucket(spec.address())) {
+      context.requireHostAccess(
+          ObjectStores.isRemote(spec.address())
+              ? "add a repository that uses the server's SSH keys"
+              : "add a repository in a directory");
     } else if (spec.accessKeyId() == null) {
       context.requireHostAccess("add a bucket without its own access key");
     }
@@ -116,7 +123,7 @@ record RepositoryConfigEditor(ServiceContext context) {
   static void grantToServer(String address, Path state, Consumer<String> warnings)
       throws IOException {
     var user = Files.getOwner(state);
-    if (!ObjectStores.isBucket(address)
+    if (!ObjectStores.isRemote(address)
         && TrustedDirectory.callerIsRoot()
         && !TrustedDirectory.isOwnedByCallerOrRoot(state)
         && TrustedDirectory.isOwnedByCallerOrRoot(Path.of(address), LinkOption.NOFOLLOW_LINKS)) {

@@ -5,6 +5,7 @@ import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -24,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Selects a backup repository, and says how to open it. The options take precedence over its
 /// settings in the configuration.
 ///
-/// @param repository a name from the configuration, a directory, `s3://BUCKET/PREFIX` or
-///   `s3:https://HOST/BUCKET/PREFIX`
+/// @param repository a name from the configuration, or an address of [ObjectStores]
 /// @param passwordFile null to use `passwordCommand`, the configuration, or else the
 ///   `RESTIC_PASSWORD*` variables
 /// @param uploadLimit in bytes per second; null for the configured one
@@ -97,7 +97,7 @@ public record RepositoryOptions(
   }
 
   private RepositorySettings resolve(List<RepositorySettings> configured) throws StorageException {
-    var shown = HumanFormat.sanitize(repository);
+    var shown = HumanFormat.sanitize(UrlCredentialMasker.mask(repository));
     var named = configured.stream().filter(one -> one.name().equals(repository)).toList();
     if (named.size() > 1) {
       throw new StorageException.Refused(
@@ -128,13 +128,15 @@ public record RepositoryOptions(
           "'%1$s' names a backup where the repository is expected; check the order of the arguments, or write ./%1$s for a directory"
               .formatted(shown));
     }
+    var given = RepositorySession.settingsAt(repository);
     var address =
-        ObjectStores.isBucket(repository)
-            ? repository
+        ObjectStores.isRemote(repository)
+            ? given.address()
             : Path.of(repository).toAbsolutePath().normalize().toString();
     return configured.stream()
         .filter(one -> one.address().equals(address) && !includeDeleted)
+        .filter(_ -> given.accessKeyId().isEmpty())
         .findFirst()
-        .orElse(RepositorySettings.at(repository));
+        .orElse(given);
   }
 }

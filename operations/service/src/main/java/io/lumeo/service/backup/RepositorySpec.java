@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RestServerUrl;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A repository to add to the configuration.
 ///
-/// @param address a directory, `s3://BUCKET/PREFIX` or `s3:https://HOST/BUCKET/PREFIX`
-/// @param accessKeyId null to use the AWS settings of each process that opens it
+/// @param address as [ObjectStores] opens it
+/// @param accessKeyId the S3 access key or the user of a REST server; null to use the settings of
+///   each process that opens it
 /// @param uploadLimit in bytes per second; null for none
 public record RepositorySpec(
     String name,
@@ -30,13 +32,33 @@ public record RepositorySpec(
     @Nullable String region,
     @Nullable Long uploadLimit) {
   /// Takes the key, region and endpoint of a bucket from the `AWS_*` variables, which an agent will
-  /// not have. A temporary key is left out.
+  /// not have. A temporary key is left out. The user of a REST server comes from the address or
+  /// restic's variables.
   public static RepositorySpec of(
       String name,
       String address,
       String password,
       @Nullable Long uploadLimit,
-      Function<String, Optional<String>> environment) {
+      Function<String, Optional<String>> environment)
+      throws StorageException.InvalidArgument {
+    if (ObjectStores.isRestServer(address)) {
+      var url = RestServerUrl.parse(address);
+      var user =
+          Optional.ofNullable(url.user())
+              .or(() -> environment.apply("RESTIC_REST_USERNAME").filter(it -> !it.isEmpty()));
+      var secret =
+          url.user() == null
+              ? environment.apply("RESTIC_REST_PASSWORD").orElse("")
+              : url.password();
+      return new RepositorySpec(
+          name,
+          url.toString(),
+          Secret.of(password),
+          user.orElse(null),
+          user.map(_ -> Secret.of(secret)).orElse(null),
+          null,
+          uploadLimit);
+    }
     Function<String, Optional<String>> aws =
         variable ->
             environment.apply("AWS_" + variable).filter(_ -> ObjectStores.isBucket(address));
@@ -65,7 +87,7 @@ public record RepositorySpec(
     }
     if ((accessKeyId == null) != (secretAccessKey == null)) {
       throw new StorageException.InvalidArgument(
-          "specify both the S3 access key and its secret, or neither");
+          "specify both the access key and its secret, or neither");
     }
     if (!password.reveal().matches("\\S(\\P{Cc}*\\S)?")) {
       throw new StorageException.InvalidArgument(

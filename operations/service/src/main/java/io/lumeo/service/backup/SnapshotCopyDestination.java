@@ -49,9 +49,9 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
                   + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s")
               .formatted(HumanFormat.shellQuote(text), command(retry, "/mnt/backup", locator)));
     }
-    if (ObjectStores.isBucket(text)) {
+    if (ObjectStores.isRemote(text)) {
       throw new StorageException.InvalidArgument(
-          "the target must be a pool, not a bucket",
+          "the target must be a pool, not a backup repository",
           RemedyAction.CREATE_BACKUP.of().withInstruction("back up to a bucket with '{command}'"));
     }
     if (StorageAddress.isUnsupportedUrl(text)) {

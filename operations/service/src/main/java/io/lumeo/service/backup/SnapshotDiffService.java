@@ -193,7 +193,7 @@ public record SnapshotDiffService(
                 .stream()
                 .flatMap(all -> all.allRepositories().stream())
                 .anyMatch(named -> named.name().equals(system)))
-        || ObjectStores.isBucket(system)
+        || ObjectStores.isRemote(system)
         || StorageAddress.directoryOf(system)
             .filter(directory ->
                 Files.isDirectory(directory.resolve("keys"))

@@ -10,7 +10,6 @@ import io.lumeo.cluster.files.ClusterFileRecovery;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressActivity;
@@ -62,7 +61,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
             .flatMap(all -> all.repositories().stream())
             .filter(named -> named.name().equals(location))
             .findFirst()
-            .orElse(RepositorySettings.at(location));
+            .orElse(RepositorySession.settingsAt(location));
     try (var place =
             ClusterBackupLocation.of(
                 repository.address(),

@@ -26,7 +26,7 @@ public record RepositoryPlacementCheck(ServiceContext context) {
   /// @throws StorageException.Refused if it is inside one of them
   public Optional<Message> check(String address, Function<Inventory, Set<String>> protectedPools)
       throws StorageException.Refused {
-    if (ObjectStores.isBucket(address)) {
+    if (ObjectStores.isRemote(address)) {
       return Optional.empty();
     }
     try {

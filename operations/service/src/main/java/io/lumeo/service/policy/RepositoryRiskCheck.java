@@ -44,7 +44,7 @@ record RepositoryRiskCheck(
   List<Problem> checkDisk() throws StorageException {
     var problems = new ArrayList<Problem>();
     try {
-      if (!ObjectStores.isBucket(session.address())
+      if (!ObjectStores.isRemote(session.address())
           && Files.isDirectory(Path.of(session.address()))) {
         var directory = Path.of(session.address()).toRealPath();
         container(directory)

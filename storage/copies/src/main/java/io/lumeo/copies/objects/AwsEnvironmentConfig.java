@@ -59,14 +59,20 @@ final class AwsEnvironmentConfig {
 
   /// Creates the HTTP client.
   SdkHttpClient httpClient() throws InvalidArgument {
+    return httpClient(usesTls(), "AWS_CA_BUNDLE");
+  }
 
+  /// Creates an HTTP client for any server.
+  ///
+  /// @param caVariable names a file of the only certificates to trust
+  SdkHttpClient httpClient(boolean usesTls, String caVariable) throws InvalidArgument {
     var http =
         Apache5HttpClient.builder()
             .connectionTimeout(Duration.ofSeconds(10))
             .socketTimeout(Duration.ofMinutes(1))
-            .proxyConfiguration(proxy());
-    if (usesTls()) {
-      trustManagers()
+            .proxyConfiguration(proxy(usesTls));
+    if (usesTls) {
+      trustManagers(caVariable)
           .ifPresent(factory -> http.tlsTrustManagersProvider(factory::getTrustManagers));
     }
     return http.build();
@@ -100,10 +106,10 @@ final class AwsEnvironmentConfig {
   }
 
   /// The SDK reads `http_proxy` itself, but not `https_proxy` for a plain HTTP proxy.
-  private ProxyConfiguration proxy() throws InvalidArgument {
+  private ProxyConfiguration proxy(boolean usesTls) throws InvalidArgument {
     var proxy = ProxyConfiguration.builder();
     var variable = first("https_proxy", "HTTPS_PROXY");
-    if (usesTls() && variable.isPresent()) {
+    if (usesTls && variable.isPresent()) {
       try {
         var url = new URI(variable.get());
         proxy.endpoint(
@@ -141,9 +147,9 @@ final class AwsEnvironmentConfig {
     return first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
   }
 
-  /// Trusts only the certificates of `AWS_CA_BUNDLE`; empty to use the system's trust store.
-  private Optional<TrustManagerFactory> trustManagers() throws InvalidArgument {
-    var file = environment.apply("AWS_CA_BUNDLE");
+  /// Trusts only the certificates of a variable's file; empty to use the system's trust store.
+  private Optional<TrustManagerFactory> trustManagers(String variable) throws InvalidArgument {
+    var file = environment.apply(variable);
     if (file.isEmpty()) {
       return Optional.empty();
     }
@@ -158,8 +164,8 @@ final class AwsEnvironmentConfig {
       return Optional.of(factory);
     } catch (IOException | GeneralSecurityException e) {
       throw new InvalidArgument(
-          "cannot read AWS_CA_BUNDLE %s (%s); expected a PEM file of certificates"
-              .formatted(file.get(), e));
+          "cannot read %s %s (%s); expected a PEM file of certificates"
+              .formatted(variable, file.get(), e));
     }
   }
 

@@ -14,13 +14,17 @@ import java.util.OptionalLong;
 public interface ObjectStore extends AutoCloseable {
   /// An object in a listing.
   ///
-  /// @param modifiedAt by the store's clock
-  record ObjectSummary(String key, long sizeBytes, Instant modifiedAt) {}
+  /// @param modifiedAt by the store's clock, or [#NO_TIME]
+  record ObjectSummary(String key, long sizeBytes, Instant modifiedAt) {
+    /// The time of every object in a store that reports none.
+    public static final Instant NO_TIME = Instant.EPOCH;
+  }
 
-  /// The display name: `s3://backups/host1`.
+  /// The display name: `s3://backups/host1`. It has no credentials.
   String name();
 
-  /// Stores an object, replacing any with that key.
+  /// Stores an object, replacing any with that key. A server may refuse to replace it with other
+  /// content.
   void put(String key, byte[] content) throws StorageException;
 
   /// How many large objects to store at once; at least 1.
@@ -47,6 +51,11 @@ public interface ObjectStore extends AutoCloseable {
 
   /// Deletes an object if it exists.
   void delete(String key) throws StorageException;
+
+  /// Whether the store refuses to delete anything but locks.
+  default boolean isAppendOnly() throws StorageException {
+    return false;
+  }
 
   /// Protects objects with S3 Object Lock. Thread-safe.
   interface Retainer {

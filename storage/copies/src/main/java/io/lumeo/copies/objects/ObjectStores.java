@@ -8,13 +8,16 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// Opens the [ObjectStore] at an address: a directory, `s3://BUCKET/PREFIX`, or restic's
-/// `s3:[http[s]://]HOST[:PORT]/BUCKET/PREFIX`.
+/// Opens the [ObjectStore] at an address: a directory, `s3://BUCKET/PREFIX`, or one of restic's
+/// `s3:[http[s]://]HOST[:PORT]/BUCKET/PREFIX`, [`sftp:`][SftpUrl] and [`rest:`][RestServerUrl].
 public final class ObjectStores {
 
   /// The schemes of URLs, and of restic's other backends.
   private static final Pattern OTHER_SCHEME =
-      Pattern.compile("([a-z0-9]+://|(sftp|rest|rclone|b2|azure|gs|swift|s3):).*");
+      Pattern.compile("([a-z0-9]+://|(rest|rclone|b2|azure|gs|swift|s3):).*");
+
+  /// `sftp:/srv/pool` is not one: it is a directory on a host named `sftp`.
+  private static final Pattern SFTP = Pattern.compile("(?s)sftp:(//|[^/]+:).*");
 
   private ObjectStores() {}
 
@@ -23,9 +26,19 @@ public final class ObjectStores {
     return address.startsWith("s3:");
   }
 
+  /// Whether an address names a REST server.
+  public static boolean isRestServer(String address) {
+    return address.startsWith("rest:http://") || address.startsWith("rest:https://");
+  }
+
+  /// Whether an address names a store on a server, and not a directory.
+  public static boolean isRemote(String address) {
+    return isBucket(address) || isRestServer(address) || SFTP.matcher(address).matches();
+  }
+
   /// Opens a store without contacting it.
   ///
-  /// @param environment provides the `AWS_*` variables
+  /// @param environment provides the `AWS_*` and `RESTIC_*` variables
   /// @param uploads limits the rate of writes
   /// @throws InvalidArgument if the address or a variable is malformed
   public static ObjectStore open(
@@ -34,9 +47,23 @@ public final class ObjectStores {
     if (isBucket(address)) {
       return openBucket(address, environment, uploads);
     }
+    if (isRestServer(address)) {
+      return new RestObjectStore(
+          RestServerUrl.parse(address), environment, uploads, OutageWaiter.standard());
+    }
+    if (address.startsWith("sftp:")) {
+      var url = SftpUrl.parse(address);
+      return new SftpObjectStore(
+          address.replaceFirst("(?<=[^:/])/+$", ""),
+          url.path(),
+          url.sshCommand(),
+          uploads,
+          CacheDirectory.of(environment),
+          OutageWaiter.standard());
+    }
     if (address.isEmpty() || OTHER_SCHEME.matcher(address).matches()) {
       throw new InvalidArgument(
-          "unsupported repository address; specify a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX");
+          "unsupported repository address; specify a directory, s3://BUCKET/PREFIX, s3:https://HOST/BUCKET/PREFIX, sftp:USER@HOST:/PATH or rest:https://HOST/PATH");
     }
     return new DirectoryObjectStore(
         Path.of(address).toAbsolutePath().normalize(), uploads, CacheDirectory.of(environment));

@@ -1,11 +1,14 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
@@ -37,6 +40,42 @@ final class OutageWaiter {
     this.nanos = nanos;
     this.park = park;
     nextReportNanos = nanos.getAsLong();
+  }
+
+  /// A waiter with the default limit and the real clock.
+  static OutageWaiter standard() {
+    return new OutageWaiter(DEFAULT_LIMIT, System::nanoTime, LockSupport::parkNanos);
+  }
+
+  /// One attempt at a request. A [StorageException] is the server's answer; any other exception
+  /// means that there was none.
+  interface Attempt<T> {
+    T run() throws IOException;
+  }
+
+  /// Repeats a request until it is answered. A server that has never answered gets one attempt,
+  /// since its address may be wrong.
+  ///
+  /// @param request completes "cannot"
+  <T> T retry(String request, Attempt<T> attempt) throws StorageException {
+    for (Long failedAt = null; ; ) {
+      try {
+        var result = attempt.run();
+        onAnswer(request);
+        return result;
+      } catch (StorageException answer) {
+        throw answer;
+      } catch (IOException e) {
+        var error = "cannot %s: %s".formatted(request, e.getMessage());
+        if (Thread.currentThread().isInterrupted()) {
+          throw new Cancelled("cannot %s: interrupted".formatted(request));
+        }
+        failedAt = failedAt == null ? nanos() : failedAt;
+        if (!hasAnswered || !await(request, failedAt, error)) {
+          throw new StorageException.Unavailable(error + "; check the server and the network", e);
+        }
+      }
+    }
   }
 
   void reportTo(ProgressMonitor monitor) {

@@ -8,8 +8,11 @@ import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -51,8 +54,10 @@ final class RepositoryLock implements AutoCloseable {
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
 
-  private record Holder(boolean exclusive, String host, String user, int pid, String pidScope) {
-    static final Holder UNKNOWN = new Holder(true, "an unknown host", "", 0, "unknown");
+  private record Holder(
+      boolean exclusive, String host, String user, int pid, String pidScope, Instant writtenAt) {
+    static final Holder UNKNOWN =
+        new Holder(true, "an unknown host", "", 0, "unknown", Instant.MAX);
 
     static Holder read(@Nullable Object json) throws InvalidJsonException {
       return new Holder(
@@ -60,7 +65,16 @@ final class RepositoryLock implements AutoCloseable {
           ResticJson.textOrEmpty(json, "hostname"),
           ResticJson.textOrEmpty(json, "username"),
           ResticJson.number(json, "pid"),
-          ResticJson.textOrEmpty(json, PID_SCOPE));
+          ResticJson.textOrEmpty(json, PID_SCOPE),
+          timeOf(json));
+    }
+
+    private static Instant timeOf(@Nullable Object json) throws InvalidJsonException {
+      try {
+        return OffsetDateTime.parse(ResticJson.textOrEmpty(json, "time")).toInstant();
+      } catch (DateTimeParseException _) {
+        return Instant.MAX; // its age is unknown
+      }
     }
 
     /// A suspended restic keeps its lock, because restic 0.14 would not notice the loss.
@@ -220,7 +234,8 @@ final class RepositoryLock implements AutoCloseable {
     throw new Busy("the locks of %s keep changing; try again later".formatted(repository.name()));
   }
 
-  /// Ages are measured by the store's clock, so the hosts' clocks need not agree.
+  /// Ages are measured by the store's clock, so the hosts' clocks need not agree. A store without
+  /// times leaves only the time in the lock, which restic always uses.
   private boolean scanOthers() throws StorageException {
     var locks = repository.list(FileKind.LOCK);
     var own = locks.remove(id);
@@ -229,13 +244,14 @@ final class RepositoryLock implements AutoCloseable {
           "%s does not list a lock that was just written; use a store with consistent listings"
               .formatted(repository.name()));
     }
-    var now = own == null ? repository.now() : own.modifiedAt();
+    var now = own == null || !hasTime(own) ? repository.now() : own.modifiedAt();
     boolean complete = true;
     for (var other : locks.entrySet()) {
       var holder = holder(other.getKey()).orElse(null);
       if (holder == null) {
         complete = false;
-      } else if (holder.isStale(other.getValue().modifiedAt().plus(STALE_AFTER).isBefore(now))) {
+      } else if (holder.isStale(
+          writtenAt(other.getValue(), holder).isBefore(now.minus(STALE_AFTER)))) {
         repository.store().delete(other.getValue().key());
         complete = false;
       } else if (exclusive || holder.exclusive()) {
@@ -249,6 +265,14 @@ final class RepositoryLock implements AutoCloseable {
       }
     }
     return complete;
+  }
+
+  private static Instant writtenAt(ObjectSummary file, Holder holder) {
+    return hasTime(file) ? file.modifiedAt() : holder.writtenAt();
+  }
+
+  private static boolean hasTime(ObjectSummary file) {
+    return !file.modifiedAt().equals(ObjectSummary.NO_TIME);
   }
 
   private Optional<Holder> holder(ResticId lock) throws StorageException {

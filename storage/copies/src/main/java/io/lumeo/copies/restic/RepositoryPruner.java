@@ -101,6 +101,7 @@ public final class RepositoryPruner {
   /// @throws Damaged if a snapshot lacks data, because a pack that seems unused may hold that
   public static PruneResult prune(ResticRepository repository, ProgressMonitor progress)
       throws StorageException {
+    repository.requireDeletable();
     try (var lock = RepositoryLock.exclusiveEvenIfFull(repository)) {
       var snapshots = readSnapshots(repository);
       try (var index = new BlobIndex(repository, BlobIndex.Mode.UNCACHED, progress)) {

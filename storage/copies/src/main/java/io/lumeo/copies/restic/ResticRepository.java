@@ -224,6 +224,7 @@ public final class ResticRepository {
   ///
   /// @throws Busy if the repository is locked exclusively
   public void forget(Collection<ResticId> snapshots) throws StorageException {
+    requireDeletable();
     try (var lock = RepositoryLock.sharedEvenIfFull(this)) {
       for (var id : snapshots) {
         lock.renewIfDue();
@@ -343,6 +344,14 @@ public final class ResticRepository {
     if (!exists(store)) {
       throw new Unavailable(
           "the repository %s has disappeared; check that its disk is mounted, then try again"
+              .formatted(name()));
+    }
+  }
+
+  void requireDeletable() throws StorageException {
+    if (store.isAppendOnly()) {
+      throw new StorageException.Denied(
+          "%s is append-only; forget backups and prune on its server, in the repository's directory"
               .formatted(name()));
     }
   }

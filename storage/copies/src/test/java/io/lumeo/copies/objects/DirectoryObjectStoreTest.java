@@ -69,7 +69,15 @@ class DirectoryObjectStoreTest {
   @Test
   void addressesOfOtherBackendsAreNotTakenForDirectories() throws Exception {
     for (var address :
-        List.of("sftp:host:/srv", "https://host/x", "s3:host", "s3://key:secret@bucket", "")) {
+        List.of(
+            "rclone:host:/srv",
+            "sftp://ann:secret@host/x",
+            "sftp:-oProxyCommand=x:/srv",
+            "rest:http://ann:secret/@host",
+            "https://host/x",
+            "s3:host",
+            "s3://key:secret@bucket",
+            "")) {
       assertThatThrownBy(() -> open(address))
           .isInstanceOf(InvalidArgument.class)
           .hasMessageNotContaining("secret");
