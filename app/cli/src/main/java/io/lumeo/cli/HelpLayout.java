@@ -31,7 +31,7 @@ public final class HelpLayout {
   private static final List<Topic> TOPICS =
       List.of(
           new Topic("Volumes", "up volume snapshot pool auto-extend migration"),
-          new Topic("Protection", "policy backup trash"),
+          new Topic("Protection", "policy backup replica trash"),
           new Topic(
               "Monitoring", "doctor login system alerts channel iostat forecast report audit"),
           new Topic("Cluster", "cluster client access-key"),

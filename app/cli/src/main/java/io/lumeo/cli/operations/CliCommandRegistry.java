@@ -9,6 +9,7 @@ import io.lumeo.cli.cluster.ClusterFileCommands;
 import io.lumeo.cli.cluster.ClusterUpgradeCommand;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.NativePoolCommands;
+import io.lumeo.cli.replica.ReplicaCommands;
 import io.lumeo.cli.storage.StorageCommandRegistry;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.ProcessEnvironment;
@@ -31,7 +32,7 @@ public final class CliCommandRegistry {
             ClusterCommands.entries(session),
             ClusterFileCommands.entries(session),
             List.of(ClusterUpgradeCommand.entry(session), LvmCommands.entry(session)),
-            List.of(AccessKeyCommands.entry(session)),
+            List.of(AccessKeyCommands.entry(session), ReplicaCommands.entry(session)),
             operations(session))
         .flatMap(List::stream)
         .toList();
