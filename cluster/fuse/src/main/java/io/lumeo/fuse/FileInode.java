@@ -98,8 +98,7 @@ final class FileInode extends Inode {
   /// Starts writing a new file.
   ///
   /// @param exclusive whether the commit fails if another client creates the file first
-  synchronized void create(OpenFileHandle writer, int permissions, boolean exclusive) {
-    var attributes = new InodeAttributes(permissions, clock.instant());
+  synchronized void create(OpenFileHandle writer, InodeAttributes attributes, boolean exclusive) {
     var precondition = exclusive ? new FilePrecondition.Absent() : FilePrecondition.NONE;
     pendingWrite = new PendingFileWrite(writer, null, precondition, attributes, uploads);
   }

@@ -102,13 +102,17 @@ final class FuseDirectoryTree {
 
   /// Nothing is stored until its writer commits.
   OpenFileHandle create(
-      long parent, String name, int permissions, boolean exclusive, ProcessInspector processes)
+      long parent,
+      String name,
+      InodeAttributes attributes,
+      boolean exclusive,
+      ProcessInspector processes)
       throws FuseException {
     paths.readLock().lock();
     try {
       var node = new FileInode(nodes.nextId(), path(parent, name), null, files, uploads, clock);
       var writer = new OpenFileHandle(node, processes);
-      node.create(writer, permissions, exclusive);
+      node.create(writer, attributes, exclusive);
       nodes.register(node);
       return writer;
     } finally {
@@ -116,11 +120,12 @@ final class FuseDirectoryTree {
     }
   }
 
-  InodeStat createDirectory(long parent, String name, int permissions) throws IOException {
+  InodeStat createDirectory(long parent, String name, InodeAttributes attributes)
+      throws IOException {
     paths.readLock().lock();
     try {
       var path = checkLength(path(parent, name) + "/");
-      var metadata = new InodeAttributes(permissions, clock.instant()).mergeInto(Map.of());
+      var metadata = attributes.mergeInto(Map.of());
       try {
         var empty = InputStream.nullInputStream();
         return register(

@@ -23,10 +23,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
-/// A FUSE mount of the cluster's files for the current user. It supports random reads and
-/// sequential writes; a file is stored atomically when it is closed. Requests wait while the
-/// cluster is unavailable, until the mount is closed or their caller is killed.
+/// A FUSE mount of the cluster's files. It supports random reads and sequential writes; a file is
+/// stored atomically when it is closed. Requests wait while the cluster is unavailable, until the
+/// mount is closed or their caller is killed.
 ///
 /// One thread opens, serves and closes the mount; any thread may call [#stop].
 public final class FuseMount implements Closeable {
@@ -39,6 +40,15 @@ public final class FuseMount implements Closeable {
 
   private static final String OPTIONS =
       "fsname=lumeo,subtype=lumeo,nosuid,nodev,default_permissions";
+
+  /// How to mount.
+  ///
+  /// @param allowOther whether other users may enter it; the permissions of the files then apply
+  /// @param capacity answers `df`, on any thread, and must not wait through an outage
+  public record Options(boolean readOnly, boolean allowOther, Supplier<Capacity> capacity) {}
+
+  /// The space for files, in bytes of their content.
+  public record Capacity(long sizeBytes, long freeBytes) {}
 
   private final ClusterFileStore files;
   private final Path directory;
@@ -57,7 +67,7 @@ public final class FuseMount implements Closeable {
       ClusterFileStore files,
       String prefix,
       Path directory,
-      boolean readOnly,
+      Options options,
       Consumer<String> warnings)
       throws IOException {
     var self = Path.of("/proc/self");
@@ -69,11 +79,23 @@ public final class FuseMount implements Closeable {
     this.directory = directory;
     session =
         new FuseRequestHandler(
-            files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
+            files,
+            prefix,
+            replies,
+            processes,
+            helpers,
+            InstantSource.system(),
+            options.capacity(),
+            warnings);
     pending = new PendingRequestTracker(session, processes, this::send);
     session.loadRoot();
     files.waitThroughOutages(warnings);
-    device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
+    device =
+        FuseDevice.mount(
+            directory,
+            OPTIONS
+                + (options.readOnly() ? ",ro" : "")
+                + (options.allowOther() ? ",allow_other" : ""));
   }
 
   /// Mounts the directory. Programs that access it block until [#serve] is called.
@@ -86,11 +108,11 @@ public final class FuseMount implements Closeable {
       ClusterFileStore files,
       String prefix,
       Path directory,
-      boolean readOnly,
+      Options options,
       Consumer<String> warnings)
       throws IOException {
     requireEmpty(directory);
-    return new FuseMount(files, prefix, directory.toRealPath(), readOnly, warnings);
+    return new FuseMount(files, prefix, directory.toRealPath(), options, warnings);
   }
 
   /// Serves kernel requests until the directory is unmounted or [#stop] is called.

@@ -97,9 +97,12 @@ record FuseReplyEncoder(int user, int group) {
     return allocate(8).putInt(bytes).array();
   }
 
-  /// `fuse_statfs_out`, without sizes: usable capacity depends on each directory's rule.
-  static byte[] statfs() {
+  /// `fuse_statfs_out`, without a count of inodes.
+  static byte[] statfs(FuseMount.Capacity capacity) {
     return allocate(80)
+        .putLong(capacity.sizeBytes() / PAGE_BYTES)
+        .putLong(capacity.freeBytes() / PAGE_BYTES)
+        .putLong(capacity.freeBytes() / PAGE_BYTES)
         .position(5 * Long.BYTES)
         .putInt(PAGE_BYTES)
         .putInt(FuseDirectoryCursor.MAX_NAME_BYTES)

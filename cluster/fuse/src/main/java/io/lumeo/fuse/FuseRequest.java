@@ -11,7 +11,8 @@ import java.nio.charset.CharacterCodingException;
 /// A FUSE request: `fuse_in_header` of `linux/fuse.h` and the body. Not thread-safe.
 ///
 /// @param thread the calling thread, or 0 if it is in another PID namespace
-record FuseRequest(FuseOpcode opcode, long unique, long node, int thread, ByteBuffer body) {
+record FuseRequest(
+    FuseOpcode opcode, long unique, long node, int user, int group, int thread, ByteBuffer body) {
   private static final int HEADER_BYTES = 40;
 
   static FuseRequest parse(byte[] bytes) {
@@ -20,10 +21,11 @@ record FuseRequest(FuseOpcode opcode, long unique, long node, int thread, ByteBu
     var opcode = FuseOpcode.of(in.getInt());
     long unique = in.getLong();
     long node = in.getLong();
-    var _ = in.getLong(); // UID and GID: the kernel admits only the mount's owner
+    int user = in.getInt();
+    int group = in.getInt();
     int thread = in.getInt();
     var _ = in.getInt(); // extensions: none negotiated
-    return new FuseRequest(opcode, unique, node, thread, in);
+    return new FuseRequest(opcode, unique, node, user, group, thread, in);
   }
 
   /// Returns the body from its start. Unlike the other methods, any thread may call it.

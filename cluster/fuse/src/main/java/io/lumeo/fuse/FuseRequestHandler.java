@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Handles the FUSE requests of one mount. Thread-safe; calls block on the cluster.
@@ -42,6 +43,8 @@ final class FuseRequestHandler {
   private final FuseReadAheadCache downloads;
   private final ProcessInspector processes;
   private final FuseReplyEncoder replies;
+  private final InstantSource clock;
+  private final Supplier<FuseMount.Capacity> capacity;
   private final Consumer<String> warnings;
   private final AtomicLong lastHandle = new AtomicLong();
   private final Map<Long, OpenFileHandle> openFiles = new ConcurrentHashMap<>();
@@ -57,6 +60,7 @@ final class FuseRequestHandler {
       ProcessInspector processes,
       Executor threads,
       InstantSource clock,
+      Supplier<FuseMount.Capacity> capacity,
       Consumer<String> warnings) {
     this.tree =
         new FuseDirectoryTree(
@@ -65,6 +69,8 @@ final class FuseRequestHandler {
     this.threads = threads;
     this.processes = processes;
     this.replies = replies;
+    this.clock = clock;
+    this.capacity = capacity;
     this.warnings = warnings;
   }
 
@@ -124,7 +130,7 @@ final class FuseRequestHandler {
   private byte @Nullable [] execute(FuseRequest in) throws IOException {
     return switch (in.opcode()) {
       case INIT -> FuseReplyEncoder.init(in.skip(8).u32(), in.u32());
-      case STATFS -> FuseReplyEncoder.statfs();
+      case STATFS -> FuseReplyEncoder.statfs(capacity.get());
       case LOOKUP -> replies.entry(tree.lookup(in.node(), in.name()));
       case FORGET, BATCH_FORGET -> {
         forget(in);
@@ -134,7 +140,8 @@ final class FuseRequestHandler {
       case SETATTR -> setAttributes(in);
       case MKDIR -> {
         int mode = in.u32();
-        yield replies.entry(tree.createDirectory(in.node(), in.skip(4).name(), mode));
+        yield replies.entry(
+            tree.createDirectory(in.node(), in.skip(4).name(), attributesOfNew(in, mode)));
       }
       case UNLINK -> emptyReplyAfter(() -> tree.delete(in.node(), in.name()));
       case RMDIR -> emptyReplyAfter(() -> tree.deleteDirectory(in.node(), in.name()));
@@ -237,9 +244,22 @@ final class FuseRequestHandler {
     int flags = in.u32();
     int mode = in.u32();
     refuseSetId(mode);
-    var open = tree.create(in.node(), in.skip(8).name(), mode, (flags & O_EXCL) != 0, processes);
+    var open =
+        tree.create(
+            in.node(),
+            in.skip(8).name(),
+            attributesOfNew(in, mode),
+            (flags & O_EXCL) != 0,
+            processes);
     open.addWriter(in.thread());
     return replies.created(open.node.status(), add(openFiles, open), (flags & ACCESS_MODE) != 0);
+  }
+
+  /// What another user creates belongs to that user. The mount's own user stores no owner.
+  private InodeAttributes attributesOfNew(FuseRequest in, int mode) {
+    return in.user() == replies.user()
+        ? new InodeAttributes(mode, clock.instant())
+        : new InodeAttributes(mode, clock.instant(), null, in.user(), in.group());
   }
 
   /// After `ESTALE` the kernel looks the name up again, so an `open` always gets the latest

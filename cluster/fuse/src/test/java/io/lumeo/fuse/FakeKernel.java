@@ -43,7 +43,14 @@ final class FakeKernel implements ProcessInspector, AutoCloseable {
     var clock = InstantSource.fixed(Instant.ofEpochSecond(1000));
     session =
         new FuseRequestHandler(
-            files, prefix, new FuseReplyEncoder(0, 0), this, threads, clock, warnings::add);
+            files,
+            prefix,
+            new FuseReplyEncoder(0, 0),
+            this,
+            threads,
+            clock,
+            () -> new FuseMount.Capacity(0, 0),
+            warnings::add);
   }
 
   @Override

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What programs do to the mounted files of a cluster, for MountedFilesIT: in a mount namespace of its own.
-# Usage: mounted-files.sh read_write|read_only|outages LUMEO SCRATCH
+# Usage: mounted-files.sh read_write|read_only|other_users|outages LUMEO SCRATCH
 set -eEu -o pipefail
 trap 'echo "line $LINENO: $BASH_COMMAND" >&2; cat log >&2' ERR
 lumeo=$2
@@ -107,6 +107,27 @@ read_write() {
 }
 
 # After read_write.
+other_users() {
+  local nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+  chmod 755 .
+  mounted
+  refused 'denied' "${nobody[@]}" ls m
+  fusermount3 -u m
+  wait "$server"
+
+  mounted --allow-other
+  mkdir -m 777 m/open
+  echo secret >m/private && chmod 600 m/private
+  refused 'denied' "${nobody[@]}" cat m/private
+  "${nobody[@]}" sh -ec 'mkdir m/open/own; echo mine >m/open/own/file'
+  [ "$(stat -c %u m/open/own/file)" = 65534 ]
+  "$lumeo" cluster status --credentials admin -o json >status || [ $? = 14 ]
+  [ "$(df --output=size -B4096 m | tail -1)" -eq "$(jq '.usable.sizeBytes / 4096 | floor' status)" ]
+  [ "$(df --output=avail m | tail -1)" -gt 0 ]
+  fusermount3 -u m
+  wait "$server"
+}
+
 read_only() {
   mounted out --read-only
   reads m

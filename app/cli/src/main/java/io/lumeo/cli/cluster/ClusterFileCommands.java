@@ -225,13 +225,18 @@ public final class ClusterFileCommands {
               defaultValue = "",
               description = "Cluster directory to mount (default: the root).")
           String shown,
-      @Option(names = "--read-only", description = "Mount read-only.") boolean readOnly)
+      @Option(names = "--read-only", description = "Mount read-only.") boolean readOnly,
+      @Option(
+              names = "--allow-other",
+              description = "Let other users in, as the permissions of the files allow.")
+          boolean allowOther)
       throws IOException {
     files(options, false)
         .mount(
             directory,
             shown,
             readOnly,
+            allowOther,
             prefix -> {
               var sentence = "mounted /%s at %s; Ctrl-C unmounts it".formatted(prefix, directory);
               session

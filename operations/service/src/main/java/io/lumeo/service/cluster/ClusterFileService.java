@@ -179,17 +179,26 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Mounts a directory of the cluster with FUSE, and returns when it is unmounted or stopped.
   ///
+  /// @param allowOther whether other users may enter it
   /// @param mounted receives the normalized prefix
   public void mount(
-      Path directory, String remoteDirectory, boolean readOnly, Consumer<String> mounted)
+      Path directory,
+      String remoteDirectory,
+      boolean readOnly,
+      boolean allowOther,
+      Consumer<String> mounted)
       throws IOException {
     var prefix = FileNameResolver.asDirectory(remoteDirectory);
     withFiles(
         "mount the files",
         files -> {
           stop().arm();
+          var capacity =
+              new MountCapacityCache(
+                  cluster.administration(), files.rule(prefix).redundancy().replicas());
+          var options = new FuseMount.Options(readOnly, allowOther, capacity);
           try (var mount =
-              FuseMount.open(files, prefix, directory, readOnly, cluster.context()::warn)) {
+              FuseMount.open(files, prefix, directory, options, cluster.context()::warn)) {
             mounted.accept(prefix);
             serveUntilStopped(mount);
           }

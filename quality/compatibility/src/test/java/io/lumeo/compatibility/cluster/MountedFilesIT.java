@@ -60,6 +60,11 @@ class MountedFilesIT {
         });
   }
 
+  @Test
+  void otherUsersEnterOnRequestAndDfShowsTheCluster(@TempDir Path directory) throws IOException {
+    withCluster(directory, scratch -> run(List.of(), "other_users", scratch));
+  }
+
   @Nightly
   @Test
   void writesByRootAreVisibleInReadOnlyMount(@TempDir Path directory) throws IOException {
