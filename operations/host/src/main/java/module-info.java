@@ -15,4 +15,5 @@ module io.lumeo.host {
   requires static transitive org.jspecify;
 
   exports io.lumeo.host;
+  exports io.lumeo.host.share;
 }

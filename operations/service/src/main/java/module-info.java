@@ -35,6 +35,7 @@ module io.lumeo.service {
   exports io.lumeo.service.policy;
   exports io.lumeo.service.pool;
   exports io.lumeo.service.server;
+  exports io.lumeo.service.share;
   exports io.lumeo.service.snapshot;
   exports io.lumeo.service.vm;
   exports io.lumeo.service.volume;

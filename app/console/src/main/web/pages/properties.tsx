@@ -49,7 +49,7 @@ export function PropertiesSection({ name, path }: Of) {
   );
 }
 
-function SetProperties({ name, path, current, onClose }: Of & Closing & { current: Property[] }) {
+export function SetProperties({ name, path, current, onClose }: Of & Closing & { current: Property[] }) {
   const { t } = useMessages();
   const [given, setGiven] = useState<Record<string, string>>({});
   const shown = Object.fromEntries(current.map((each) => [each.name, each.text]));

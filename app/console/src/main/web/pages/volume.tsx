@@ -26,6 +26,7 @@ import { MoveButton, Moving } from './migration.tsx';
 import { CreatePolicy } from './policies.tsx';
 import { PropertiesSection } from './properties.tsx';
 import { Recovery } from './recovery.tsx';
+import { Shares } from './shares.tsx';
 import { fillOf, kindOf } from './volumes.tsx';
 import { Suggested } from '../components/suggested.tsx';
 
@@ -114,6 +115,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
       <AlertsOf system={volume.system} subject={volume.uuid} />
       {!volume.isSnapshot && <Moving volume={volume} />}
       <FileSystemSection volume={volume} />
+      {!volume.isSnapshot && <Shares volume={volume} />}
       <Space volume={volume} others={all.length} />
       {canExplain(volume) && <SpaceExplanation volume={volume} />}
       {family && family.children.length > 0 && (

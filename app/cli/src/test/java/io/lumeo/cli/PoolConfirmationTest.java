@@ -100,6 +100,7 @@ class PoolConfirmationTest {
           "volume explain",
           "volume export",
           "volume list",
+          "volume shares",
           "volume show");
 
   /// Commands that fail for another reason when the pool is offline, or find nothing to change.

@@ -153,6 +153,22 @@ public final class MountTable {
         .findFirst();
   }
 
+  /// Whether an automounter serves a canonical path.
+  public boolean hasAutomountAt(String target) {
+    return mounts.stream().anyMatch(it -> it.target().equals(target) && it.type().equals("autofs"));
+  }
+
+  /// The oldest mount of a block device that no other mount hides. Later ones may be bind mounts of
+  /// a subdirectory.
+  ///
+  /// @throws IOException if the device does not exist
+  public Optional<MountEntry> oldestOf(Path device) throws IOException {
+    return mounts.stream()
+        .filter(of(device)::contains)
+        .filter(mount -> at(mount.target()).equals(Optional.of(mount)))
+        .findFirst();
+  }
+
   /// The mount that has the file at a canonical path.
   public Optional<MountEntry> containing(String path) {
     return mounts.reversed().stream()

@@ -5,6 +5,7 @@ import io.lumeo.common.BoundedProbes;
 import io.lumeo.host.AttachmentHelperProtocol.Operation;
 import io.lumeo.host.AttachmentHelperProtocol.Reply;
 import io.lumeo.host.AttachmentHelperProtocol.Request;
+import io.lumeo.host.share.MountRequest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
@@ -70,6 +71,29 @@ record AttachmentHelperClient(Path directory, AttachmentController unprivileged)
   @Override
   public void trim(String id) throws IOException {
     call(new Request(Operation.TRIM, id, 0));
+  }
+
+  /// Sends a request to the first daemon that admits this user.
+  void mount(MountRequest request) throws IOException {
+    var socket =
+        sockets().stream()
+            .filter(it -> DAEMON_PROBES.ask(List.of(it), () -> admits(it)).orElse(false))
+            .findFirst()
+            .orElseThrow(() ->
+                new StorageException.Denied(
+                    "this server is not root, and the root helper does not run for its user; start lumeo-helper, or mount the volume with sudo"));
+    try (var channel = connect(socket)) {
+      call(channel, new Request(Operation.MOUNT, "", 0, request));
+    }
+  }
+
+  private static boolean admits(Path socket) {
+    try (var channel = connect(socket)) {
+      call(channel, new Request(Operation.LIST, "", 0));
+      return true;
+    } catch (IOException _) {
+      return false; // it has closed the connection, or is gone
+    }
   }
 
   private Optional<Path> socketFor(String id) throws IOException {

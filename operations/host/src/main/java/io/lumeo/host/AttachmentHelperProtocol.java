@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.host.share.MountRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -23,10 +24,17 @@ final class AttachmentHelperProtocol {
     FREEZE,
     GROW_DEVICE,
     GROW_FILE_SYSTEM,
-    TRIM
+    TRIM,
+    MOUNT
   }
 
-  record Request(Operation operation, String id, long sizeBytes) {}
+  /// @param mount only for [Operation#MOUNT], which has no ID
+  record Request(
+      Operation operation, String id, long sizeBytes, @OmitIfNull @Nullable MountRequest mount) {
+    Request(Operation operation, String id, long sizeBytes) {
+      this(operation, id, sizeBytes, null);
+    }
+  }
 
   /// @param isUnsupported true if the error is that the operation can never work; or null
   record Reply(

@@ -5,6 +5,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.host.AttachmentHelperProtocol.Operation;
 import io.lumeo.host.AttachmentHelperProtocol.Reply;
 import io.lumeo.host.AttachmentHelperProtocol.Request;
+import io.lumeo.host.share.MountRequest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -26,12 +27,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import jdk.net.ExtendedSocketOptions;
+import org.jspecify.annotations.Nullable;
 
 /// The part of the [HostDaemon] that measures, freezes, grows and trims attached volumes.
 ///
 /// Any user may connect, but gets only the attachments that root has made from that user's own pool
 /// or gateway. The user can already stall or rewrite those devices. A request contains no path,
-/// program or option.
+/// program or option. Only the users of the root helper may also send a [MountRequest], for a pool
+/// or cluster of their own; its allowlist already lets them mount any file system.
 final class AttachmentHelperServer implements Closeable {
   private static final Logger LOG = System.getLogger(AttachmentHelperServer.class.getName());
 
@@ -43,6 +46,7 @@ final class AttachmentHelperServer implements Closeable {
   private final AttachmentController attachments;
   private final Predicate<Attachment> served;
   private final Set<String> administrators;
+  private final MountRequest.Handler mounts;
   private final Map<String, Semaphore> connections = new HashMap<>();
   private final ExecutorService threads =
       Executors.newCachedThreadPool(
@@ -53,7 +57,9 @@ final class AttachmentHelperServer implements Closeable {
       ServerSocketChannel listener,
       AttachmentController attachments,
       Predicate<Attachment> served,
-      Set<String> administrators) {
+      Set<String> administrators,
+      MountRequest.Handler mounts) {
+    this.mounts = mounts;
     this.socket = socket;
     this.listener = listener;
     this.attachments = attachments;
@@ -68,7 +74,8 @@ final class AttachmentHelperServer implements Closeable {
       Path socket,
       AttachmentController attachments,
       Predicate<Attachment> served,
-      Set<String> administrators)
+      Set<String> administrators,
+      MountRequest.Handler mounts)
       throws IOException {
     Files.deleteIfExists(socket);
     var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -81,7 +88,7 @@ final class AttachmentHelperServer implements Closeable {
     }
     var server =
         new AttachmentHelperServer(
-            socket, listener, attachments, served, Set.copyOf(administrators));
+            socket, listener, attachments, served, Set.copyOf(administrators), mounts);
     server.threads.execute(server::accept);
     return server;
   }
@@ -98,7 +105,7 @@ final class AttachmentHelperServer implements Closeable {
     }
   }
 
-  /// A user without attachments gets no thread.
+  /// An ordinary user without attachments gets no thread.
   private void admit(SocketChannel client) throws IOException {
     boolean isAdmitted = false;
     try {
@@ -108,13 +115,15 @@ final class AttachmentHelperServer implements Closeable {
               attachment.owner() == null
                   ? administrators.contains(user)
                   : user.equals(attachment.owner()));
-      if (!connections.containsKey(user) && attachments.list(granted).isEmpty()) {
+      if (!connections.containsKey(user)
+          && !administrators.contains(user)
+          && attachments.list(granted).isEmpty()) {
         return;
       }
       var permits = connections.computeIfAbsent(user, _ -> new Semaphore(MAX_CONNECTIONS_PER_USER));
       isAdmitted = permits.tryAcquire();
       if (isAdmitted) {
-        threads.execute(() -> serve(client, granted, permits));
+        threads.execute(() -> serve(client, user, granted, permits));
       }
     } finally {
       if (!isAdmitted) {
@@ -123,12 +132,13 @@ final class AttachmentHelperServer implements Closeable {
     }
   }
 
-  private void serve(SocketChannel client, Predicate<Attachment> granted, Semaphore permits) {
+  private void serve(
+      SocketChannel client, String user, Predicate<Attachment> granted, Semaphore permits) {
     try (client) {
       var request = AttachmentHelperProtocol.readRequest(client);
       Reply reply;
       try {
-        reply = execute(request, granted, client);
+        reply = execute(request, user, granted, client);
       } catch (IOException e) {
         reply =
             new Reply(
@@ -144,10 +154,12 @@ final class AttachmentHelperServer implements Closeable {
     }
   }
 
-  private Reply execute(Request request, Predicate<Attachment> granted, SocketChannel client)
+  private Reply execute(
+      Request request, String user, Predicate<Attachment> granted, SocketChannel client)
       throws IOException {
     var id = request.id();
     if (request.operation() != Operation.LIST
+        && request.operation() != Operation.MOUNT
         && attachments.list(granted.and(attachment -> attachment.id().equals(id))).isEmpty()) {
       throw new StorageException.Denied("the volume is not attached from a pool of this user");
     }
@@ -164,8 +176,20 @@ final class AttachmentHelperServer implements Closeable {
       case GROW_DEVICE -> attachments.grow(id, request.sizeBytes(), false);
       case GROW_FILE_SYSTEM -> attachments.grow(id, request.sizeBytes(), true);
       case TRIM -> attachments.trim(id);
+      case MOUNT -> mount(request.mount(), user);
     }
     return Reply.DONE;
+  }
+
+  private void mount(@Nullable MountRequest request, String user) throws IOException {
+    if (request == null
+        || !administrators.contains(user)
+        || !request.directory().matches("/[^:\\p{Cntrl}]*")
+        || !Files.getOwner(Path.of(request.directory())).getName().equals(user)) {
+      throw new StorageException.Denied(
+          "the root helper mounts only for its own users, and only from their own pools; mount the volume with sudo");
+    }
+    mounts.execute(request);
   }
 
   /// Stops listening, and thaws what clients have frozen.

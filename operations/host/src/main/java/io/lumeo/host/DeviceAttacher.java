@@ -203,7 +203,7 @@ public final class DeviceAttacher {
   }
 
   /// Whether the daemon in the caller's namespaces is responsible for it.
-  boolean isSupervisedHere(Attachment attachment) {
+  public boolean isSupervisedHere(Attachment attachment) {
     try {
       return !attachment.isOwnDevice()
           && Files.readString(directory(attachment.id()).resolve(NAMESPACE))

@@ -5,6 +5,7 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.host.records.LockFile;
+import io.lumeo.host.share.MountRequest;
 import io.lumeo.problem.Problem;
 import java.io.Closeable;
 import java.io.IOException;
@@ -127,24 +128,44 @@ public final class HostDaemon {
   private final AttachmentController controller;
   private final DaemonFiles files;
   private final StopCondition stop;
+  private final ComponentSupervisor.Action shares;
+  private final MountRequest.Handler mounts;
   private volatile List<Problem> tickFaults = List.of();
   private volatile @Nullable AttachmentHelperServer helperServer;
 
   HostDaemon(
-      DeviceAttacher devices, AttachmentController controller, Path directory, StopCondition stop)
+      DeviceAttacher devices,
+      AttachmentController controller,
+      Path directory,
+      StopCondition stop,
+      ComponentSupervisor.Action shares,
+      MountRequest.Handler mounts)
       throws IOException {
     this.devices = devices;
     this.controller = controller;
     this.files = DaemonFiles.create(directory, devices.services.namespace());
     this.stop = stop;
+    this.shares = shares;
+    this.mounts = mounts;
   }
 
   /// Creates the daemon of this host.
   ///
+  /// @param shares is called every second, to make the shares follow their volumes
   /// @throws IOException if the caller is not root
-  public static HostDaemon create(StopCondition stop) throws IOException {
+  public static HostDaemon create(
+      StopCondition stop, ComponentSupervisor.Action shares, MountRequest.Handler mounts)
+      throws IOException {
     VolumeMounter.requireRoot();
-    return new HostDaemon(DeviceAttacher.SYSTEM, LocalAttachmentController.SYSTEM, DIRECTORY, stop);
+    return new HostDaemon(
+        DeviceAttacher.SYSTEM, LocalAttachmentController.SYSTEM, DIRECTORY, stop, shares, mounts);
+  }
+
+  /// Asks the root helper to mount or unmount a volume for this process.
+  ///
+  /// @throws IOException also if it does not run for this user
+  public static void request(MountRequest request) throws IOException {
+    new AttachmentHelperClient(DIRECTORY, LocalAttachmentController.SYSTEM).mount(request);
   }
 
   /// Starts a daemon on demand if the caller is root and attachments have none, as after an
@@ -200,6 +221,7 @@ public final class HostDaemon {
     var components = new ComponentSupervisor(TIMING);
     var socket = components.supervise("socket " + files.socket(), () -> listen(administrators));
     try (components;
+        var _ = components.supervise("shares", shares);
         Closeable _ = () -> stopListening(socket);
         var supervisor = new AttachmentSupervisor(devices, controller, threads);
         var _ = components.watch(supervisor::faults);
@@ -228,7 +250,8 @@ public final class HostDaemon {
               files.socket(),
               controller,
               it -> !it.isUnreadable() && (it.isOwnDevice() || devices.isSupervisedHere(it)),
-              administrators);
+              administrators,
+              mounts);
     }
   }
 

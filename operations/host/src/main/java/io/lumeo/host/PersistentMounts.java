@@ -274,7 +274,8 @@ public record PersistentMounts(FstabFile fstab) {
     }
   }
 
-  private static void linkMountHelper(Consumer<String> warnings) throws IOException {
+  /// Makes sure that `mount` finds the helper for the type `lumeo`, which only a package installs.
+  public static void linkMountHelper(Consumer<String> warnings) throws IOException {
     var launcher = System.getProperty("lumeo.command");
     if (launcher != null && Files.notExists(MOUNT_HELPER)) {
       var program = Path.of(launcher).toRealPath().resolveSibling(MOUNT_HELPER.getFileName());

@@ -8,6 +8,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.host.share.ShareManager;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.FileSystemInfo;
 import java.io.Closeable;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -334,6 +336,11 @@ public final class VolumeMounter {
   private static void releaseAborted(AttachmentStatus status, Consumer<String> warnings)
       throws IOException {
     var attachment = status.attachment();
+    try {
+      ShareManager.SYSTEM.withdraw(attachment.id());
+    } catch (IOException e) {
+      warnings.accept("its share has not ended yet: " + e.getMessage());
+    }
     var device = DEVICES.device(attachment.id()).orElse(null);
     if (device != null) {
       removeMounts(status, true);
@@ -376,8 +383,22 @@ public final class VolumeMounter {
     if (problem.isPresent()) {
       DEVICES.abort(attachment.id());
     }
-    removeMounts(status, false);
+    boolean hadShare = ShareManager.SYSTEM.find(attachment.id()).isPresent();
+    ShareManager.SYSTEM.withdrawFor(attachment.id(), () -> removeMounts(status, false));
     DEVICES.detach(attachment.id());
+    if (hadShare) {
+      releaseUnmountedSnapshots(attachment);
+    }
+  }
+
+  /// Does at once what the daemon would do for those of a snapshot directory, so that a rollback
+  /// can follow.
+  private static void releaseUnmountedSnapshots(Attachment volume) throws IOException {
+    for (var snapshot :
+        DEVICES.records(
+            it -> it.hasOverlay() && Objects.equals(it.directory(), volume.directory()))) {
+      DEVICES.removeIfIncomplete(snapshot.id());
+    }
   }
 
   private static void removeMounts(AttachmentStatus status, boolean evenIfBusy) throws IOException {

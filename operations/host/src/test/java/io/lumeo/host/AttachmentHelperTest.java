@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.host.AttachmentHelperProtocol.Operation;
 import io.lumeo.host.AttachmentHelperProtocol.Request;
+import io.lumeo.host.share.MountRequest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
@@ -65,13 +67,34 @@ class AttachmentHelperTest {
     }
   }
 
+  @Test
+  void mountsOnlyForItsUsersAndFromTheirDirectories() throws IOException {
+    var client = new AttachmentHelperClient(directory, client());
+    var own = new MountRequest(MountRequest.Action.MOUNT, directory.toString(), "v", null, false);
+    var relative = new MountRequest(MountRequest.Action.MOUNT, ".", "v", null, false);
+
+    try (var _ = start()) {
+      assertThatThrownBy(() -> client.mount(own)).hasMessageContaining("with sudo");
+    }
+    try (var _ = start(Files.getOwner(directory).getName())) {
+      assertThatThrownBy(() -> client.mount(relative)).hasMessageContaining("their own pools");
+      client.mount(own);
+    }
+
+    assertThat(calls).containsExactly("mount v");
+  }
+
   private Path socket() {
     return directory.resolve("s.sock");
   }
 
   private AttachmentHelperServer start(String... administrators) throws IOException {
     return AttachmentHelperServer.start(
-        socket(), new FakeController(true, calls), _ -> true, Set.of(administrators));
+        socket(),
+        new FakeController(true, calls),
+        _ -> true,
+        Set.of(administrators),
+        request -> calls.add("mount " + request.volume()));
   }
 
   private AttachmentController client() {
@@ -114,7 +137,7 @@ class AttachmentHelperTest {
   @ValueSource(strings = {"foreign", "ownerless", "/", "../own"})
   void anythingElseIsRefused(String id) throws IOException {
     try (var _ = start()) {
-      for (var operation : EnumSet.complementOf(EnumSet.of(Operation.LIST))) {
+      for (var operation : EnumSet.complementOf(EnumSet.of(Operation.LIST, Operation.MOUNT))) {
         try (var channel = send(operation, id)) {
           assertThatThrownBy(() -> AttachmentHelperProtocol.readReply(channel))
               .hasMessageContaining("not attached from a pool of this user");

@@ -121,6 +121,6 @@ class HostDaemonTest {
   }
 
   private HostDaemon daemon(HostDaemon.StopCondition stop) throws IOException {
-    return new HostDaemon(host.attacher, host, directory, stop);
+    return new HostDaemon(host.attacher, host, directory, stop, () -> {}, _ -> {});
   }
 }

@@ -253,6 +253,7 @@ class LayersTest {
               entry(
                   "rest.operations",
                   Set.of(
+                      "filesystem",
                       "http",
                       "copies.backup",
                       "copies.restic",

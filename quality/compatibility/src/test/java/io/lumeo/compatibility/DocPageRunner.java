@@ -54,7 +54,13 @@ public record DocPageRunner(Path scratch) {
       """;
 
   public void run(ExecutableDocPage document) throws IOException, InterruptedException {
-    run(document, "", List.of("--net"));
+    run(document, "");
+  }
+
+  /// Runs a page after other commands, such as those that start a server in its namespaces.
+  public void run(ExecutableDocPage document, String setUp)
+      throws IOException, InterruptedException {
+    run(document, setUp, List.of("--net"));
   }
 
   /// Runs a page in this process's network namespace, so that it can reach servers started by the

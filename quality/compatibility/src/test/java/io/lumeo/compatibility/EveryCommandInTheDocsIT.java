@@ -6,6 +6,7 @@ import io.lumeo.compatibility.ceph.CephInTheManualIT;
 import io.lumeo.compatibility.cluster.ClusterMaintenanceDocsIT;
 import io.lumeo.compatibility.cluster.ClusterSetUpPagesIT;
 import io.lumeo.compatibility.cluster.ClusterTutorialIT;
+import io.lumeo.compatibility.mount.SharesIT;
 import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -109,6 +110,7 @@ public class EveryCommandInTheDocsIT {
           .filter(document -> !document.file().endsWith("how-to/" + FILES))
           .filter(document -> !document.file().endsWith("how-to/" + ERASURE))
           .filter(document -> !document.file().endsWith(BACKUP))
+          .filter(document -> !document.file().endsWith(SharesIT.PAGE))
           .filter(document -> !document.file().endsWith(ClusterTutorialIT.PAGE))
           .toList();
     }

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.environment.HostConnector;
-import io.lumeo.service.local.DaemonRunnerService;
+import io.lumeo.service.mount.DaemonRunnerService;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -48,6 +48,10 @@ public final class NativePoolCommands {
             "Unmount a volume and detach its device.",
             () -> new VolumeUmountCommand(session)),
         new SubcommandDefinition(
+            "volume shares",
+            "Show the SMB and NFS shares of a volume, and their state.",
+            () -> new VolumeSharesCommand(session)),
+        new SubcommandDefinition(
             "volume attach",
             "Attach a volume as a block device; requires root.",
             () -> new VolumeAttachCommand(session)),

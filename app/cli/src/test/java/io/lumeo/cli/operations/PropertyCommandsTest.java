@@ -333,6 +333,7 @@ class PropertyCommandsTest {
     return switch (property.type()) {
       case PropertyType.Quantity number -> number.format(Math.min(number.max(), 8L << 20));
       case PropertyType.Text _ -> "text";
+      case PropertyType.Clients _ -> "10.0.0.1,10.0.0.2:ro"; // also valid as user names
       case PropertyType.Growth _ -> "at:70%,step:10%,max:1T";
       case PropertyType.Flag _, PropertyType.Choice<?> _ ->
           property.type().choices().stream()

@@ -30,6 +30,7 @@ public final class RestEndpointRegistry {
             new StorageSystemEndpoints(systems),
             new StorageChangeEndpoints(systems),
             new GrantEndpoints(systems),
+            new ShareEndpoints(systems),
             new ClusterEndpoints(systems),
             new ObjectStorageEndpoints(systems),
             new CommandEndpoints(new CommandSuggestionService(systems)));

@@ -16,6 +16,8 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryScope;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -101,6 +103,18 @@ public final class PoolServerClient {
   public String signInLink() throws StorageException {
     var path = post("/api/v1/links", null, LoginLinkView.class).path();
     return "http://" + SocketAddressFormatter.format(server.rest()) + path;
+  }
+
+  /// Reads a part of the pool's inventory. Unlike a storage system, it never opens the pool itself
+  /// if the server has stopped.
+  public Inventory inventory(InventoryScope scope) throws StorageException {
+    return new RemotePoolStorageSystem(
+            "local",
+            this,
+            _ -> {
+              throw new AssertionError("an inventory inspects nothing");
+            })
+        .inventory(scope);
   }
 
   /// The server's components that have failed or are stuck.

@@ -17,6 +17,7 @@ import io.lumeo.host.PersistentMounts;
 import io.lumeo.host.RemoteVolume;
 import io.lumeo.host.VolumeKeys;
 import io.lumeo.host.VolumeMounter;
+import io.lumeo.host.share.ShareManager;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.VolumeLookup;
@@ -25,6 +26,7 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.LocalUser;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentResolver.Target;
+import io.lumeo.service.share.ShareService;
 import io.lumeo.service.volume.HolderService;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.InventoryScope;
@@ -208,6 +210,7 @@ public record MountService(
                 Stream.of("nosuid", "nodev"),
                 options.options().stream().filter(FSTAB_OPTION.asMatchPredicate().negate()))
             .toList();
+    ShareManager.SYSTEM.removeLeftovers();
     var device =
         VolumeMounter.mount(
             attachment,
@@ -217,6 +220,10 @@ public record MountService(
             context::warn);
     if (options.persistent()) {
       persist(target, mountPoint, options.options());
+    }
+    var volume = target.volume();
+    if (volume != null && !volume.isSnapshot() && ShareService.isRequested(volume.properties())) {
+      new ShareService(context).refresh(target.address());
     }
     return result(target, MountView.of(attachment, mountPoint.toString(), device.toString()));
   }

@@ -10,6 +10,7 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
+import io.lumeo.service.share.ShareService;
 import io.lumeo.service.snapshot.CopyIntegrityCheck;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.storage.InventoryScope;
@@ -183,17 +184,22 @@ public record VolumeService(ServiceContext context) {
   public ChangeSetResult set(VolumeLookup ref, PropertyValues properties, @Nullable TagEdit tags)
       throws IOException {
     var handle = context.open(ref.system());
-    return ChangeRunner.run(
-        context,
-        handle,
-        InventoryScope.of(ref.address().path()),
-        names -> {
-          var changes = settingChanges(ref.resolve(names), properties, tags);
-          if (changes.changes().size() > 1) {
-            var _ = handle.host().system().plan(changes.changes().getLast());
-          }
-          return changes;
-        });
+    var result =
+        ChangeRunner.run(
+            context,
+            handle,
+            InventoryScope.of(ref.address().path()),
+            names -> {
+              var changes = settingChanges(ref.resolve(names), properties, tags);
+              if (changes.changes().size() > 1) {
+                var _ = handle.host().system().plan(changes.changes().getLast());
+              }
+              return changes;
+            });
+    if (ShareService.concerns(properties)) {
+      new ShareService(context).refresh(ref.address());
+    }
+    return result;
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.

@@ -17,6 +17,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -327,6 +328,23 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   public void loadDrivers(String... names) {
     shell(loads(kernelDirectory, Stream.of(names).map(name -> "kernel/drivers/" + name)))
         .expectSuccess();
+  }
+
+  /// Loads modules by their names, such as `nfsd`, after those that they depend on. Skips any that
+  /// is built into the kernel.
+  public void loadModules(String... names) {
+    var ordered = new LinkedHashSet<String>();
+    try {
+      for (var line : Files.readAllLines(kernelDirectory.resolve("modules/modules.dep"))) {
+        var modules = List.of(line.replace(".ko", "").split(":? |:$"));
+        if (Stream.of(names).anyMatch(name -> modules.getFirst().endsWith("/" + name))) {
+          ordered.addAll(modules.reversed());
+        }
+      }
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+    shell(loads(kernelDirectory, ordered.stream())).expectSuccess();
   }
 
   /// Loads the kernel RBD client.

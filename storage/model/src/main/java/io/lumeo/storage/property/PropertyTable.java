@@ -116,6 +116,33 @@ public final class PropertyTable {
           .fixedAtCreation()
           .declare();
 
+  /// Only for administrators, like a grant, because it gives access to the volume's data. The host
+  /// that has mounted the volume enforces it; see `docs/design/shares.md`.
+  public static final Property<ShareAccess> SHARE_SMB =
+      share(
+          "share-smb", ShareAccess.Protocol.SMB, "Users who may open the mounted volume over SMB");
+
+  /// See [#SHARE_SMB].
+  public static final Property<ShareAccess> SHARE_NFS =
+      share(
+          "share-nfs",
+          ShareAccess.Protocol.NFS,
+          "Addresses that may use the mounted volume over NFS");
+
+  /// [#SHARE_SMB] implies it. Only for administrators, because it shows deleted files.
+  public static final Property<Boolean> SNAPSHOT_DIR =
+      volume(
+              "snapshot-dir",
+              FLAG,
+              false,
+              "Show the snapshots in a directory beside the mount point")
+          .supportedBy(POOL, CLUSTER)
+          .setBy(Role.ADMINISTRATOR)
+          .keptBy(MIGRATION, BACKUP)
+          .storedInTag()
+          .elsewhere("mount each snapshot when you need it")
+          .declare();
+
   // --- pools
 
   /// What a system cannot do by itself, the agent does, by a growth rule in the configuration.
@@ -245,6 +272,17 @@ public final class PropertyTable {
   private static <T> Declaration<T> volume(
       String name, PropertyType<T> type, T defaultValue, String description) {
     return new Declaration<>(Scope.VOLUME, name, type, defaultValue, description);
+  }
+
+  private static Property<ShareAccess> share(
+      String name, ShareAccess.Protocol protocol, String description) {
+    return volume(name, new PropertyType.Clients(protocol), ShareAccess.OFF, description)
+        .supportedBy(POOL, CLUSTER)
+        .setBy(Role.ADMINISTRATOR)
+        .keptBy(MIGRATION, BACKUP)
+        .storedInTag()
+        .elsewhere("add its mount point to smb.conf or /etc/exports")
+        .declare();
   }
 
   private static <T> Declaration<T> pool(

@@ -32,7 +32,8 @@ public final class PropertyTags {
       if (values.has(known.property)) {
         next.removeIf(tag -> tag.startsWith(known.prefix));
         if (!values.isDefault(known.property)) {
-          next.add(known.prefix + values.toJson(known.property));
+          // A tag cannot contain a comma.
+          next.add(known.prefix + values.toJson(known.property).toString().replace(',', '+'));
         }
       }
     }

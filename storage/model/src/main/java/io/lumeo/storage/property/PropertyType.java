@@ -211,6 +211,39 @@ public sealed interface PropertyType<T> {
     }
   }
 
+  /// The type of [ShareAccess].
+  record Clients(ShareAccess.Protocol protocol) implements PropertyType<ShareAccess> {
+    @Override
+    public Class<ShareAccess> valueClass() {
+      return ShareAccess.class;
+    }
+
+    @Override
+    public ShareAccess parse(Object given) {
+      var access =
+          ShareAccess.parse(protocol, given.toString()).orElseThrow(() -> malformed(given, this));
+      if (access.format().length() > ShareAccess.MAX_LENGTH) {
+        throw new IllegalArgumentException(
+            "the list has more than %d characters; name groups or networks instead"
+                .formatted(ShareAccess.MAX_LENGTH));
+      }
+      return access;
+    }
+
+    @Override
+    public String format(ShareAccess value) {
+      return value.format();
+    }
+
+    @Override
+    public String syntax() {
+      return switch (protocol) {
+        case SMB -> "off, on, on:ro, or users and groups such as alice,@staff,bob:ro";
+        case NFS -> "off, or addresses such as 10.0.0.0/24,10.0.1.0/24:ro,10.0.2.5:root";
+      };
+    }
+  }
+
   /// The type of [AutoExtend].
   record Growth() implements PropertyType<AutoExtend> {
     @Override

@@ -1,10 +1,13 @@
-package io.lumeo.service.local;
+package io.lumeo.service.mount;
 
 import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.helper.RootHelperServer;
 import io.lumeo.host.HostDaemon;
 import io.lumeo.service.environment.LvmScanGuard;
+import io.lumeo.service.environment.StorageSystemSelector;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.share.ShareMonitor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +28,7 @@ public record DaemonRunnerService(LocalServiceContext context) {
     allowed.add("root");
     try (var _ =
         RootHelperServer.start(socket, new LvmScanGuard(LocalCommandRunner.direct()), allowed)) {
-      var daemon = HostDaemon.create(this::awaitStop);
+      var daemon = createDaemon();
       started.run();
       context.requester().stop().arm();
       reportListening(socket);
@@ -38,7 +41,17 @@ public record DaemonRunnerService(LocalServiceContext context) {
   /// @throws IOException if the caller is not root
   public void runHelperOnDemand() throws IOException, InterruptedException {
     context.requester().stop().arm();
-    HostDaemon.create(this::awaitStop).runOnDemand();
+    createDaemon().runOnDemand();
+  }
+
+  private HostDaemon createDaemon() throws IOException {
+    // Not the configuration of the pool whose command has started the daemon.
+    var selector = StorageSystemSelector.of(null, context.environment().defaultConfiguration());
+    var host = new LocalServiceContext(context.environment(), selector, context.requester());
+    return HostDaemon.create(
+        this::awaitStop,
+        new ShareMonitor(host)::tick,
+        request -> ServerMountService.execute(context.environment(), request));
   }
 
   private boolean awaitStop(Duration timeout) {
