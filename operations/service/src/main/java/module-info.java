@@ -14,6 +14,7 @@ module io.lumeo.service {
   requires transitive io.lumeo.tuning;
   requires transitive io.lumeo.filesystem;
   requires transitive io.lumeo.host;
+  requires com.github.luben.zstd_jni;
   requires io.lumeo.fuse;
   requires io.lumeo.helper;
   requires transitive io.lumeo.nbd;
@@ -34,6 +35,8 @@ module io.lumeo.service {
   exports io.lumeo.service.move;
   exports io.lumeo.service.policy;
   exports io.lumeo.service.pool;
+  exports io.lumeo.service.remote;
+  exports io.lumeo.service.replica;
   exports io.lumeo.service.server;
   exports io.lumeo.service.share;
   exports io.lumeo.service.snapshot;

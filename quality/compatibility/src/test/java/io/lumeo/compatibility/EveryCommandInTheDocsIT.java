@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.replica.ReplicaPagesIT;
 import io.lumeo.compatibility.ceph.CephInTheManualIT;
 import io.lumeo.compatibility.cluster.ClusterMaintenanceDocsIT;
 import io.lumeo.compatibility.cluster.ClusterSetUpPagesIT;
@@ -105,6 +106,7 @@ public class EveryCommandInTheDocsIT {
               ClusterMaintenanceDocsIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(
               document -> ClusterSetUpPagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
+          .filter(document -> ReplicaPagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
           .filter(document -> !document.file().endsWith(UPGRADE))
           .filter(document -> !document.file().endsWith("how-to/" + FILES))
