@@ -336,7 +336,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     var ordered = new LinkedHashSet<String>();
     try {
       for (var line : Files.readAllLines(kernelDirectory.resolve("modules/modules.dep"))) {
-        var modules = List.of(line.replace(".ko", "").split(":? |:$"));
+        var modules = List.of(line.replace(".ko", "").replace(":", "").split(" ", -1));
         if (Stream.of(names).anyMatch(name -> modules.getFirst().endsWith("/" + name))) {
           ordered.addAll(modules.reversed());
         }
