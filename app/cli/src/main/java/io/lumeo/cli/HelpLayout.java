@@ -34,7 +34,7 @@ public final class HelpLayout {
           new Topic("Protection", "policy backup replica trash"),
           new Topic(
               "Monitoring", "doctor login system alerts channel iostat forecast report audit"),
-          new Topic("Cluster", "cluster client access-key"),
+          new Topic("Cluster", "cluster client bucket access-key"),
           new Topic("Containers", "csi docker-plugin snapshotter"),
           new Topic("Administration", "service config helper lvm tune plan state completion help"));
 

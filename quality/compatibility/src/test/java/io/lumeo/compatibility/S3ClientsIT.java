@@ -99,6 +99,35 @@ class S3ClientsIT {
         .untilAsserted(() -> requireLogged(administrator));
   }
 
+  @Test
+  void aKeptKeySignsDefaultLinksInABucketWithAQuotaAndAPublicPrefix(@TempDir Path directory)
+      throws IOException {
+    var key = new S3Cluster.Key("minio.app@1", "old secret/+=");
+    var secret = Files.writeString(directory.resolve("secret"), key.secret() + "\n");
+    var kept = " --id %s --secret-file %s".formatted(key.id(), secret);
+    assertThat(cluster.lumeo("access-key create kept" + kept).expectSuccess().stdout())
+        .doesNotContain(key.secret());
+    assertThat(cluster.lumeo("access-key create twice" + kept).stderr()).contains("already has");
+    cluster.lumeo("bucket create site").expectSuccess();
+    cluster.lumeo("bucket set site --quota 100K --public public/").expectSuccess();
+
+    try (var script = Objects.requireNonNull(getClass().getResourceAsStream("s3_links.py"))) {
+      S3Cluster.client(key, "/usr/bin/python3", "-c")
+          .with("HTTP", cluster.http())
+          .run(new String(script.readAllBytes(), UTF_8))
+          .expectSuccess();
+    }
+
+    assertThat(cluster.lumeo("bucket list").stdout())
+        .containsPattern("site .* 100 KiB +58\\.\\d+ KiB +public/");
+    cluster.lumeo("bucket set site --private --quota none").expectSuccess();
+    assertThat(ExternalTool.named("curl").run("-s", cluster.http() + "/site/public/logo").stdout())
+        .contains("AccessDenied");
+    assertThat(cluster.lumeo("audit list -o json").stdout())
+        .contains("s3-bucket.update")
+        .doesNotContain(key.secret());
+  }
+
   private void requireLogged(S3Cluster.Key administrator) throws IOException {
     var logs =
         Map.of(

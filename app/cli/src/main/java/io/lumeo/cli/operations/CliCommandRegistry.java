@@ -4,6 +4,7 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.cluster.AccessKeyCommands;
+import io.lumeo.cli.cluster.BucketCommands;
 import io.lumeo.cli.cluster.ClusterCommands;
 import io.lumeo.cli.cluster.ClusterFileCommands;
 import io.lumeo.cli.cluster.ClusterUpgradeCommand;
@@ -32,7 +33,7 @@ public final class CliCommandRegistry {
             ClusterCommands.entries(session),
             ClusterFileCommands.entries(session),
             List.of(ClusterUpgradeCommand.entry(session), LvmCommands.entry(session)),
-            List.of(AccessKeyCommands.entry(session), ReplicaCommands.entry(session)),
+            List.of(BucketCommands.entry(session), AccessKeyCommands.entry(session), ReplicaCommands.entry(session)),
             operations(session))
         .flatMap(List::stream)
         .toList();

@@ -2,6 +2,7 @@ package io.lumeo.compatibility.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
@@ -60,6 +61,7 @@ class BackupServersIT {
         """);
   }
 
+  @Nightly
   @Test
   void appendOnlyRestRepositoryIsSharedWithResticAndItsPasswordIsNeverShown() {
     var address = Pattern.compile("127[\\d.:]+");
