@@ -16,7 +16,7 @@ AutoReqProv: no
 Requires: bash, coreutils, findutils, grep, util-linux
 Requires: libc.so.6(GLIBC_2.28)(64bit), libgcc_s.so.1()(64bit), libstdc++.so.6()(64bit), libz.so.1()(64bit)
 Requires(pre): /usr/sbin/useradd
-Recommends: lvm2, e2fsprogs, device-mapper-persistent-data, fuse3, qemu-img, cryptsetup
+Recommends: lvm2, e2fsprogs, device-mapper-persistent-data, fuse3, qemu-img, nbdfuse, cryptsetup
 
 %description
 Lumeo gives a machine thin-provisioned, snapshotting volumes in the format of

@@ -9,6 +9,7 @@ module io.lumeo.cli {
 
   exports io.lumeo.cli;
   exports io.lumeo.cli.cluster;
+  exports io.lumeo.cli.files;
   exports io.lumeo.cli.lvm;
   exports io.lumeo.cli.operations;
   exports io.lumeo.cli.pools;
@@ -18,6 +19,8 @@ module io.lumeo.cli {
   opens io.lumeo.cli to
       info.picocli;
   opens io.lumeo.cli.cluster to
+      info.picocli;
+  opens io.lumeo.cli.files to
       info.picocli;
   opens io.lumeo.cli.lvm to
       info.picocli;

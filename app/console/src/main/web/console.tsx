@@ -9,6 +9,7 @@ import { AuditPage } from './pages/audit.tsx';
 import { BackupsPage, RepositoryPage } from './pages/backups.tsx';
 import { ClusterPage, useClusters } from './pages/cluster.tsx';
 import { BackupFilesPage, SnapshotFilesPage } from './pages/file-browser.tsx';
+import { FileHistoryPage } from './pages/file-history.tsx';
 import { HostPage, HostsPage } from './pages/hosts.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { ChangePassword } from './pages/password.tsx';
@@ -53,7 +54,8 @@ const GROUPS: (keyof Messages['pages'])[][] = [
 const PAGES: Record<keyof Messages['pages'] | 'clusters', (rest: string[]) => ReactNode> = {
   overview: () => <OverviewPage />,
   alerts: () => <AlertsPage />,
-  volumes: ([system, id]) => (system && id ? <VolumePage what="volumes" system={system} id={id} /> : <VolumesPage />),
+  volumes: ([system, id, part, ...place]) =>
+    !system || !id ? <VolumesPage /> : part === 'history' ? <FileHistoryPage system={system} id={id} place={place} /> : <VolumePage what="volumes" system={system} id={id} />,
   snapshots: ([system, id, part, ...place]) =>
     !system || !id ? <SnapshotsPage /> : part === 'files' ? <SnapshotFilesPage system={system} id={id} place={place} /> : <VolumePage what="snapshots" system={system} id={id} />,
   backups: ([name, id, ...place]) => (!name ? <BackupsPage /> : id ? <BackupFilesPage repository={name} id={id} place={place} /> : <RepositoryPage name={name} />),

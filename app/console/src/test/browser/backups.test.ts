@@ -101,6 +101,26 @@ test('files and directories are downloaded from a backup and a snapshot', async 
   await visit.end();
 });
 
+test('the history of a file is shown from the browser and by a search, and snapshots are compared', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  await visit.go('/snapshots/local/office-monday/files/-/letters');
+  await page.getByRole('link', { name: `Versions: ${NAME}` }).click();
+  const link = page.getByRole('link', { name: `Download: /letters/${NAME} · ` });
+  const [file] = await Promise.all([page.waitForEvent('download'), link.click()]);
+  expect(readFileSync(await file.path(), 'utf8')).toBe(LETTER);
+
+  await page.getByLabel('Path or pattern').fill('no such name');
+  await page.getByRole('button', { name: 'Search' }).click();
+  await page.getByText(/^No such file in/).waitFor();
+  await page.getByLabel('Path or pattern').fill('*.HTML');
+  await page.getByRole('button', { name: 'Search' }).click();
+  await link.waitFor();
+  await inspect(visit, 'file-history');
+  expect(await api('GET', `${LOCAL}/snapshots/office-monday/file-changes?since=office-monday`)).toEqual({ changes: [], truncated: false });
+  await visit.end();
+});
+
 test.for(['files?path=/etc', 'files?path=/etc/.', 'files?path=/..', 'content?path=/etc/', 'content?path=/etc/passwd', 'content?path=/letters/passwd', 'content?path=/pipe'])(
   '%s does not reach the server',
   (request) => expect(api('GET', `${LOCAL}/snapshots/office-monday/${request}`)).rejects.toThrow(': 400 '),

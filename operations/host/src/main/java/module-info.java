@@ -15,5 +15,6 @@ module io.lumeo.host {
   requires static transitive org.jspecify;
 
   exports io.lumeo.host;
+  exports io.lumeo.host.image;
   exports io.lumeo.host.share;
 }

@@ -28,6 +28,7 @@ module io.lumeo.service {
   exports io.lumeo.service.cluster;
   exports io.lumeo.service.config;
   exports io.lumeo.service.environment;
+  exports io.lumeo.service.files;
   exports io.lumeo.service.inventory;
   exports io.lumeo.service.local;
   exports io.lumeo.service.monitoring;

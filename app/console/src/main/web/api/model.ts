@@ -54,6 +54,11 @@ export type Backup = Schemas['BackupView'];
 export type BackupList = Schemas['BackupList'];
 export type DirectoryListing = Schemas['DirectoryListing'];
 export type FileEntry = Schemas['FileEntry'];
+export type FileChange = Schemas['FileChange'];
+export type FileChanges = Schemas['FileChanges'];
+export type FileHistory = Schemas['FileHistory'];
+export type FileVersion = Schemas['FileVersion'];
+export type VersionPlace = Schemas['VersionPlace'];
 
 export type Role = Session['role'];
 export type Status = System['status'];

@@ -14,7 +14,7 @@ import { useMessages } from '../messages/index.ts';
 
 /** Browses the files in a snapshot or backup. The end of the address, `place`, is a partition and directory names. */
 
-const NO_PARTITION = '-';
+export const NO_PARTITION = '-';
 
 export function BackupFilesPage({ repository, id, place }: { repository: string; id: string; place: string[] }) {
   const { t, language } = useMessages();
@@ -29,28 +29,30 @@ export function BackupFilesPage({ repository, id, place }: { repository: string;
 export function SnapshotFilesPage({ system, id, place }: { system: string; id: string; place: string[] }) {
   const { t, language } = useMessages();
   const snapshot = find(useStorage('snapshots', system).data, id);
+  const history = snapshot?.originUuid && to('volumes', system, snapshot.originUuid, 'history');
   const within = { title: snapshot?.name ?? id, href: to('snapshots', system, id) };
   return (
     <Page title={snapshot?.origin ?? within.title} within={within} about={snapshot?.createdAt && t.browser.asOf(moment(snapshot.createdAt, language))}>
-      <Directory key={to(id, ...place)} source={at(system, 'snapshots', id)} page={`${within.href}/files`} place={place} />
+      <Directory key={to(id, ...place)} source={at(system, 'snapshots', id)} page={`${within.href}/files`} place={place} history={history} />
     </Page>
   );
 }
 
 /** Each request mounts the file system, and its content cannot change, so events do not reload it. */
-function useListing(path: string): Resource<DirectoryListing> {
-  const [state, setState] = useState<{ data?: DirectoryListing; problem?: Error }>({});
-  const reload = useCallback(() => get<DirectoryListing>(path).then((data) => setState({ data }), (problem: Error) => setState({ problem })), [path]);
+export function useMounted<T>(path: string): Resource<T> {
+  const [state, setState] = useState<{ data?: T; problem?: Error }>({});
+  const reload = useCallback(() => get<T>(path).then((data) => setState({ data }), (problem: Error) => setState({ problem })), [path]);
   useEffect(() => void reload(), [reload]);
   return { data: state.data, problem: state.problem, reload };
 }
 
-function Directory({ source, page, place }: { source: string; page: string; place: string[] }) {
+/** @param history the page of the versions of the volume's files, if there is one */
+function Directory({ source, page, place, history }: { source: string; page: string; place: string[]; history?: string | null | undefined }) {
   const { t, language } = useMessages();
   const [partition = NO_PARTITION, ...names] = place;
   const query = (...more: string[]): string =>
     `?path=${encodeURIComponent(`/${[...names, ...more].join('/')}`)}${partition === NO_PARTITION ? '' : `&partition=${encodeURIComponent(partition)}`}`;
-  const listing = useListing(`${source}/files${query()}`);
+  const listing = useMounted<DirectoryListing>(`${source}/files${query()}`);
   const download = ({ name, type }: FileEntry) => {
     const label = type === 'file' ? t.recovery.download : t.browser.archive;
     return (
@@ -71,7 +73,20 @@ function Directory({ source, page, place }: { source: string; page: string; plac
     { key: 'type', title: t.kind, show: ({ type }) => t.browser.types[type], isExtra: true },
     { key: 'size', title: t.size, show: ({ type, sizeBytes }) => type === 'file' && bytes(sizeBytes), by: ({ sizeBytes }) => sizeBytes, isNumber: true },
     { key: 'modified', title: t.browser.modified, show: ({ modifiedAt }) => moment(modifiedAt, language), by: ({ modifiedAt }) => modifiedAt, isExtra: true },
-    { key: 'download', title: t.backups.actions, show: download },
+    {
+      key: 'download',
+      title: t.backups.actions,
+      show: (entry) => (
+        <span className="row-actions">
+          {download(entry)}
+          {history && (
+            <Link href={history + to(partition, ...names, entry.name)} aria-label={`${t.fileHistory.versions}${t.marks.colon}${entry.name}`}>
+              {t.fileHistory.versions}
+            </Link>
+          )}
+        </span>
+      ),
+    },
   ];
   return (
     <Section title={t.objects.files} about={<Breadcrumbs page={page} place={place} />}>

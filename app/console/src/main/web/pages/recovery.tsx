@@ -6,7 +6,7 @@ import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { Section } from '../components/page.tsx';
 import { PlanDialog } from '../components/plan-dialog.tsx';
 import { Facts } from '../components/widgets.tsx';
-import { Link } from '../router.tsx';
+import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import type { Located } from '../storage.ts';
 import { pageOf, pathOf, useAddress, useStorage } from '../storage.ts';
@@ -34,6 +34,7 @@ export function Recovery(props: RecoveryProps) {
   const actions = (
     <>
       {may('administrator') && <Link href={`${pageOf(newest)}/files`}>{t.browser.browse}</Link>}
+      {may('administrator') && newest.originUuid && <Link href={to('volumes', newest.system, newest.originUuid, 'history')}>{t.fileHistory.title}</Link>}
       <Opener label={t.recovery.getFile} needs="administrator" dialog={(onClose) => <GetFile {...props} onClose={onClose} />} />
       <Opener label={t.recovery.copy} needs="administrator" dialog={(onClose) => <Copy {...props} onClose={onClose} />} />
     </>

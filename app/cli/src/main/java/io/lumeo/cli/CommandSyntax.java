@@ -106,6 +106,8 @@ record CommandSyntax(String template, Selectors selectors, boolean needsRoot) {
           Selectors.SYSTEM
               .of("snapshot restore {name|SNAPSHOT} --file {path|PATH} --to {directory}")
               .asRoot();
+      case SHOW_FILE_HISTORY ->
+          Selectors.SYSTEM.of("snapshot history {name|VOLUME} {path|PATH}").asRoot();
       case TRASH_SNAPSHOT -> Selectors.SYSTEM.of("snapshot delete {name} --keep-for {time}");
       case DELETE_SNAPSHOT -> Selectors.SYSTEM.of("snapshot delete {name} --now");
       case PRUNE_SNAPSHOTS -> Selectors.HOST.of("snapshot prune {policy}");

@@ -47,7 +47,8 @@ class OpenApiConformanceTest {
       Pattern.compile("/(cluster|nodes|explanation|s3-buckets|(?<=\\{system}/)files|keys)\\b");
 
   /// Operations that need root and a file system, covered by `ConsoleInChromiumIT`.
-  private static final Pattern NEEDS_MOUNT = Pattern.compile("(snapshot|backup)}/(files|content)$");
+  private static final Pattern NEEDS_MOUNT =
+      Pattern.compile("(snapshot|backup)}/(files|content)$|/file-(history|changes)$");
 
   /// The order of requests: read, create, update, delete.
   private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");

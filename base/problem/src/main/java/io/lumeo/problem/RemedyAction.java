@@ -57,6 +57,7 @@ public enum RemedyAction {
   CREATE_SNAPSHOT("name"),
   RELEASE_SNAPSHOT("name", "holder"),
   RESTORE_FILES("name", "path", "directory"),
+  SHOW_FILE_HISTORY("name", "path"),
   TRASH_SNAPSHOT("name", "time"),
   DELETE_SNAPSHOT("name"),
   PRUNE_SNAPSHOTS("policy"),

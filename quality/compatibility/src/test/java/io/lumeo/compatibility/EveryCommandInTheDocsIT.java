@@ -2,12 +2,12 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.replica.ReplicaPagesIT;
 import io.lumeo.compatibility.ceph.CephInTheManualIT;
 import io.lumeo.compatibility.cluster.ClusterMaintenanceDocsIT;
 import io.lumeo.compatibility.cluster.ClusterSetUpPagesIT;
 import io.lumeo.compatibility.cluster.ClusterTutorialIT;
 import io.lumeo.compatibility.mount.SharesIT;
+import io.lumeo.compatibility.replica.ReplicaPagesIT;
 import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;

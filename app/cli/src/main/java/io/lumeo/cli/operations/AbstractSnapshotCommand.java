@@ -23,7 +23,7 @@ abstract class AbstractSnapshotCommand implements Callable<Integer> {
       paramLabel = "ADDRESS",
       description =
           "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, or a unique snapshot name. 'latest',"
-              + " 'yesterday' or a date selects the newest snapshot up to that time.")
+              + " a day or a time, such as tuesday or 2027-01-05T12:27, selects the newest snapshot up to that time.")
   private StorageAddress address = new StorageAddress("", "");
 
   @Mixin StorageSystemOptions options = new StorageSystemOptions();

@@ -3,12 +3,14 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OperationResultRow;
+import io.lumeo.cli.files.FileRestoreOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.backup.BackupService;
-import io.lumeo.service.backup.FileBrowserService;
 import io.lumeo.service.backup.MachineRecoveryService;
 import io.lumeo.service.backup.SnapshotCopyDestination;
+import io.lumeo.service.files.FileRestoreService;
+import io.lumeo.service.files.FileRestoreSpec;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.TimeExpression;
@@ -18,7 +20,6 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -45,7 +46,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       index = "1",
       arity = "0..1",
       paramLabel = "BACKUP",
-      description = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.")
+      description = "VOLUME@SNAPSHOT, a backup ID, or VOLUME@ and latest, a day or a time.")
   private @Nullable String backup;
 
   @Parameters(
@@ -53,38 +54,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "TARGET",
       description =
-          "A directory (a pool is created if needed), a configured system, or HOST:[GROUP/POOL] (default: the default system). With --file: a new path or an existing directory (default: .).")
+          "A directory (a pool is created if needed), a configured system, or HOST:[GROUP/POOL] (default: the default system). With --file, instead of --to: a new path or an existing directory.")
   private @Nullable String target;
 
-  @Option(
-      names = "--to",
-      paramLabel = "NAME",
-      description = "Name of the new volume (default: its original name, if that is free).")
-  private @Nullable String volume;
-
-  @Option(
-      names = "--file",
-      paramLabel = "PATH",
-      description =
-          "Restore only this file or directory, by its path in the volume or under its mount point; requires root.")
-  private @Nullable String file;
-
-  @Option(
-      names = "--partition",
-      paramLabel = "N",
-      description = "With --file: the partition that has it, if there are several.")
-  private @Nullable Integer partition;
-
-  @Option(
-      names = "--key-file",
-      paramLabel = "FILE",
-      description = "With --file: the key of an encrypted volume.")
-  private @Nullable Path keyFile;
-
-  @Option(
-      names = "--keep-privileges",
-      description = "With --file: keep setuid and setgid bits, file capabilities and device nodes.")
-  private boolean keepPrivileges;
+  @Mixin private FileRestoreOptions restore = new FileRestoreOptions();
 
   @Option(
       names = "--salvage",
@@ -130,8 +103,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
   @Mixin private PasswordOptions.ReadOptions access = new PasswordOptions.ReadOptions();
   @Mixin private BackupCommands.TransferOptions options = new BackupCommands.TransferOptions();
 
-  /// The result of restoring a file.
-  record RestoredFile(String path) {}
+  /// The result of restoring files.
+  ///
+  /// @param path the first of `paths`
+  record RestoredFile(String path, List<String> paths) {}
 
   BackupRestoreCommand(CliSession session) {
     this.session = session;
@@ -142,18 +117,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
     reject(
         !all && (at != null || from != null || adopt || volumesOnly),
         "--at, --from, --adopt and --volumes-only require --all");
-    reject(file == null && partition != null, "--partition requires --file");
-    reject(file == null && keepPrivileges, "--keep-privileges requires --file");
+    var files = restore.spec().orElse(null);
+    var volume = restore.to();
     reject(
-        file == null && keyFile != null,
-        "--key-file requires --file; a volume is restored without its key");
-    reject(
-        all && (file != null || volume != null || target != null),
+        all && (files != null || volume != null || target != null),
         "--all takes only REPOSITORY and TARGET, and neither --file nor --to");
-    reject(salvage && file != null, "--salvage restores volumes, not files; omit --file");
+    reject(salvage && files != null, "--salvage restores volumes, not files; omit --file");
     reject(adopt && volumesOnly, "--adopt and --volumes-only are mutually exclusive");
     reject(
-        file != null && volume != null && target != null, "specify the file's new path only once");
+        files != null && volume != null && target != null, "specify the file's new path only once");
     var context = session.context(options, yes);
     if (all) {
       return restoreAll(context, backup);
@@ -162,7 +134,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       throw new StorageException.InvalidArgument(
           "specify a backup, such as photos@latest, or --all");
     }
-    return file == null ? restoreVolume(context, backup) : restoreFile(context, backup, file);
+    return files == null ? restoreVolume(context, backup) : restoreFiles(context, backup, files);
   }
 
   private int restoreVolume(LocalServiceContext context, String name) throws IOException {
@@ -172,7 +144,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                 access.repository(repository),
                 name,
                 destination(context, name, target),
-                volume,
+                restore.to(),
                 salvage);
     if (salvage && !options.output().isHumanReadable()) {
       var rows = report.results().stream().map(OperationResultRow::of).toList();
@@ -195,21 +167,18 @@ final class BackupRestoreCommand implements Callable<Integer> {
     return code;
   }
 
-  private int restoreFile(LocalServiceContext context, String name, String path)
+  private int restoreFiles(LocalServiceContext context, String name, FileRestoreSpec files)
       throws IOException {
-    var restored =
-        new FileBrowserService(context, keyFile)
-            .restore(
-                new FileBrowserService.FileSource.InBackup(access.repository(repository), name),
-                partition,
-                path,
-                Path.of(target != null ? target : Objects.requireNonNullElse(volume, ".")),
-                keepPrivileges);
+    var paths =
+        new FileRestoreService(context, files)
+                .fromBackup(
+                    access.repository(repository), name, target == null ? null : Path.of(target))
+                .stream()
+                .map(Path::toString)
+                .toList();
+    var what = "%s as %s".formatted(String.join(", ", files.files()), String.join(", ", paths));
     return session.finish(
-        options,
-        "restore %s as %s".formatted(path, restored),
-        "restored %s as %s".formatted(path, restored),
-        new RestoredFile(restored.toString()));
+        options, "restore " + what, "restored " + what, new RestoredFile(paths.getFirst(), paths));
   }
 
   private int restoreAll(LocalServiceContext context, @Nullable String where) throws IOException {

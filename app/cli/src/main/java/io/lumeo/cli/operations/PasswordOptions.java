@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options that supply a backup repository's password.
-class PasswordOptions {
+public class PasswordOptions {
   @Option(
       names = "--password-file",
       paramLabel = "FILE",
@@ -20,7 +20,11 @@ class PasswordOptions {
       description = "Shell command that prints the password (default: $RESTIC_PASSWORD_COMMAND).")
   @Nullable String passwordCommand;
 
-  RepositoryOptions repository(String address, @Nullable ByteSize uploadLimit) {
+  /// Called by picocli.
+  public PasswordOptions() {}
+
+  /// The options that open a repository with this password.
+  public RepositoryOptions repository(String address, @Nullable ByteSize uploadLimit) {
     return new RepositoryOptions(
         address,
         passwordFile,

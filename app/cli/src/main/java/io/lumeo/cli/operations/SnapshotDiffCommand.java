@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
     name = "diff",
     footer = {
       "",
-      "Each line starts with + (added), M (changed) or - (deleted). Files are compared by their metadata, not their content. Requires root.",
+      "Each line starts with + (added), M (changed), R (renamed) or - (deleted). Files are compared by their metadata, not their content. Requires root.",
       "",
       "--blocks compares the mappings of two thin snapshots on one system. 'written' ranges have new data; 'emptied' ranges read as zeroes.",
       "",
@@ -89,10 +89,16 @@ final class SnapshotDiffCommand implements Callable<Integer> {
       return ExitCode.OK.code();
     }
     var changes = diffs.files(from, to);
-    printer.document(
-        changes,
-        () -> changes.forEach(file -> printer.line(sign(file.change()) + " " + file.path())));
+    printer.document(changes, () -> changes.forEach(file -> printer.line(line(file))));
     return ExitCode.OK.code();
+  }
+
+  private static String line(SnapshotDiffService.FileChange file) {
+    return "%s %s%s"
+        .formatted(
+            sign(file.change()),
+            file.oldPath() == null ? "" : file.oldPath() + " -> ",
+            file.path());
   }
 
   private static char sign(SnapshotDiffService.ChangeKind change) {
@@ -100,6 +106,7 @@ final class SnapshotDiffCommand implements Callable<Integer> {
       case ADDED -> '+';
       case CHANGED -> 'M';
       case DELETED -> '-';
+      case RENAMED -> 'R';
     };
   }
 }

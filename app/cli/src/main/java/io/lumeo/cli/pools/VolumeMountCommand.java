@@ -1,11 +1,14 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.host.PersistentMounts;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.files.FileBrowserService;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.MountService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -81,6 +84,13 @@ final class VolumeMountCommand implements Callable<Integer> {
       description = "Wait this long for the volume's server to start.")
   private Duration timeout = Duration.ZERO;
 
+  @Option(
+      names = "--partition",
+      paramLabel = "N",
+      description =
+          "Mount this partition of a snapshot until Ctrl-C, also NTFS, Btrfs or LVM; 0 is a disk without partitions.")
+  private @Nullable Integer partition;
+
   VolumeMountCommand(CliSession session) {
     this.session = session;
     this.change = new PoolCommandOptions.WithConfirmation(session.environment().variables());
@@ -92,6 +102,9 @@ final class VolumeMountCommand implements Callable<Integer> {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, change.yes);
+    if (partition != null) {
+      return mountPartition(context, partition);
+    }
     var flags = new ArrayList<>(mountOptions);
     if (readOnly) {
       flags.add("ro");
@@ -130,6 +143,19 @@ final class VolumeMountCommand implements Callable<Integer> {
                 undo.withOptions(change.selector(address.configuration).arguments()).command()),
         mounted.mount());
 
+    return ExitCode.OK.code();
+  }
+
+  private int mountPartition(LocalServiceContext context, int number) throws IOException {
+    if (fileSystem != null || suid || dev || persistent || !mountOptions.isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "--partition mounts read-only until Ctrl-C; omit --fs, --suid, --dev, --options and --persistent");
+    }
+    context.requireNoDryRun("--partition");
+    var ready =
+        "%s is mounted at %s; press Ctrl-C to unmount it\n".formatted(address.address, mountPoint);
+    new FileBrowserService(context, address.keyFile)
+        .mount(address.address, number, mountPoint, () -> session.console().print(ready));
     return ExitCode.OK.code();
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.SubcommandDefinition;
+import io.lumeo.cli.files.FileHistoryCommand;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.naming.StorageAddress;
 import java.util.List;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class StorageCommandRegistry {
   static final String VOLUME = "The volume: [SYSTEM:][POOL/]NAME.";
   static final String SNAPSHOT =
-      "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone. NAME may be a time: 'latest', 'yesterday', 2026-12-24.";
+      "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone. NAME may be a time: 'latest', 'tuesday', 2026-12-24, 2026-12-24T18:00.";
 
   private StorageCommandRegistry() {}
 
@@ -35,6 +36,14 @@ public final class StorageCommandRegistry {
             "snapshot",
             "Create, copy, restore and delete snapshots.",
             () -> new SnapshotCommands(session)),
+        new SubcommandDefinition(
+            "snapshot history",
+            "List the versions of a file in a volume's snapshots, copies and backups.",
+            () -> new FileHistoryCommand.OfPath(session)),
+        new SubcommandDefinition(
+            "snapshot find",
+            "Search a volume's snapshots, copies and backups for files by a pattern.",
+            () -> new FileHistoryCommand.OfPattern(session)),
         new SubcommandDefinition(
             "trash",
             "List, restore and purge deleted volumes and snapshots.",

@@ -10,7 +10,11 @@ import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.UserRole;
 import io.lumeo.rest.EndpointGroup;
-import io.lumeo.service.backup.FileBrowserService;
+import io.lumeo.service.backup.SnapshotDiffService;
+import io.lumeo.service.files.FileBrowserService;
+import io.lumeo.service.files.FileHistory;
+import io.lumeo.service.files.FileHistoryScope;
+import io.lumeo.service.files.FileHistoryService;
 import io.lumeo.service.server.StorageSystemRegistry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -21,7 +25,7 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The routes that list and download the files in snapshots and backups. They need an
+/// The routes that list, search and download the files in snapshots and backups. They need an
 /// administrator, for the reason given in [SnapshotEndpoints].
 final class FileBrowserEndpoints implements EndpointGroup {
   private static final String BYTES = "application/octet-stream";
@@ -33,12 +37,46 @@ final class FileBrowserEndpoints implements EndpointGroup {
   private final StorageSystemRegistry systems;
   private final Semaphore mounts = new Semaphore(MAX_MOUNTS);
 
+  /// The files that differ between two snapshots.
+  ///
+  /// @param changes by path
+  /// @param truncated whether there are more than [FileBrowserService#MAX_ENTRIES]
+  public record FileChanges(List<SnapshotDiffService.FileChange> changes, boolean truncated) {}
+
   FileBrowserEndpoints(StorageSystemRegistry systems) {
     this.systems = systems;
   }
 
   @Override
   public List<ApiRoute> routes() {
+    return Stream.concat(browsingRoutes(), historyRoutes())
+        .map(
+            route -> route.requireRole(UserRole.ADMINISTRATOR).withDeadline(ApiRoute.LONG_DEADLINE))
+        .toList();
+  }
+
+  private Stream<ApiRoute> historyRoutes() {
+    return Stream.of(
+        ApiRoute.of(
+                "GET",
+                StorageSystemEndpoints.SYSTEM + "/volumes/{volume}/file-history",
+                "lists the versions of files in snapshots, copies and backups",
+                this::history)
+            .queryParam("path", "string", "a file or directory; 2:/PATH in partition 2")
+            .queryParam("pattern", "string", "instead of path: a name or path with * and ?")
+            .queryParam("since", "string", "the day or time of the first snapshot to search")
+            .queryParam("onlyHere", "boolean", "whether to leave out copies and backups")
+            .produces(HttpBodyType.one(FileHistory.class)),
+        ApiRoute.of(
+                "GET",
+                StorageSystemEndpoints.SYSTEM + "/snapshots/{snapshot}/file-changes",
+                "lists the files that differ between two snapshots",
+                this::changes)
+            .queryParam("since", "string", "the older snapshot")
+            .produces(HttpBodyType.one(FileChanges.class)));
+  }
+
+  private Stream<ApiRoute> browsingRoutes() {
     return Stream.of(
             StorageSystemEndpoints.SYSTEM + "/snapshots/{snapshot}", BackupEndpoints.BACKUP)
         .flatMap(source ->
@@ -52,13 +90,7 @@ final class FileBrowserEndpoints implements EndpointGroup {
                         this::download)
                     .produces(HttpBodyType.other(BYTES))
                     .audited()))
-        .map(route ->
-            route
-                .requireRole(UserRole.ADMINISTRATOR)
-                .queryParam("path", "string")
-                .queryParam("partition", "integer")
-                .withDeadline(ApiRoute.LONG_DEADLINE))
-        .toList();
+        .map(route -> route.queryParam("path", "string").queryParam("partition", "integer"));
   }
 
   /// Makes a browser save a response under this name, and never render it.
@@ -80,6 +112,43 @@ final class FileBrowserEndpoints implements EndpointGroup {
   private ApiResponse list(RequestContext call) throws IOException {
     try (var _ = reserveMount()) {
       return ApiResponse.ok(service(call).list(source(call), partition(call), path(call)));
+    }
+  }
+
+  private ApiResponse history(RequestContext call) throws IOException {
+    var path = call.query("path");
+    var pattern = call.query("pattern");
+    if (path.isPresent() == pattern.isPresent()) {
+      throw new StorageException.InvalidArgument("specify either 'path' or 'pattern'");
+    }
+    var wanted = requireValidPath(path.or(() -> pattern).orElseThrow());
+    var scope =
+        FileHistoryScope.configured(
+            StorageSystemEndpoints.ref(call).address(),
+            call.query("since").orElse(null),
+            call.flag("onlyHere"));
+    var service = new FileHistoryService(HttpUserInteraction.context(systems, call));
+    try (var _ = reserveMount()) {
+      return ApiResponse.ok(
+          path.isPresent() ? service.history(scope, wanted) : service.find(scope, wanted));
+    }
+  }
+
+  private ApiResponse changes(RequestContext call) throws IOException {
+    var since =
+        call.query("since")
+            .orElseThrow(() ->
+                new StorageException.InvalidArgument("specify the older snapshot as 'since'"));
+    var service = new SnapshotDiffService(HttpUserInteraction.context(systems, call), null, null);
+    try (var _ = reserveMount()) {
+      var changes =
+          service.filesOfSnapshots(
+              StorageSystemEndpoints.address(call, since),
+              StorageSystemEndpoints.ref(call).address());
+      return ApiResponse.ok(
+          new FileChanges(
+              changes.stream().limit(FileBrowserService.MAX_ENTRIES).toList(),
+              changes.size() > FileBrowserService.MAX_ENTRIES));
     }
   }
 

@@ -91,7 +91,7 @@ public final class FileSystemContentVerifier {
   private void open(DiskContentType content, SnapshotInspectionRequest request)
       throws StorageException {
     if (!content.isSupported()) {
-      if (content.mayHoldFiles()) {
+      if (content.mayHoldFiles() || isNamedIn(content, request.copyOut())) {
         unreadable.put(content, content.unsupportedReason());
       }
       return;
@@ -110,6 +110,14 @@ public final class FileSystemContentVerifier {
     } catch (MountFailedException e) {
       unreadable.put(content, String.valueOf(e.getMessage()));
     }
+  }
+
+  /// Whether a path has the number of a partition with any content, such as an EFI partition.
+  private static boolean isNamedIn(DiskContentType content, List<String> paths) {
+    var partition = content.partition();
+    return partition != null
+        && !content.type().isEmpty()
+        && paths.stream().anyMatch(path -> path.startsWith(partition.number() + ":/"));
   }
 
   /// Strips the partition number from a path; empty if the path cannot be in this partition.
@@ -255,7 +263,7 @@ public final class FileSystemContentVerifier {
       return CheckOutcome.withoutSignature(check, Verdict.FAILED);
     }
     return reasons.isEmpty()
-        ? new CheckOutcome(check, false, "file not found")
+        ? new CheckOutcome(check, false, SnapshotInspectionReport.NOT_FOUND)
         : new CheckOutcome(check, Verdict.NOT_VERIFIABLE, String.join("; ", reasons));
   }
 

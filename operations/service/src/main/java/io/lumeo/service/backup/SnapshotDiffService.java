@@ -1,22 +1,17 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.SnapshotCopyRun;
-import io.lumeo.block.BlockDevice;
-import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.Utf8Text;
-import io.lumeo.copies.SectorSizes;
-import io.lumeo.copies.objects.ObjectStores;
-import io.lumeo.host.TemporaryMount;
+import io.lumeo.host.image.ImageMounter;
+import io.lumeo.host.image.MountableImage;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
-import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.service.vm.RangeChannelDevice;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.VolumeRange;
-import io.lumeo.storage.naming.RbdAddress;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -29,26 +24,36 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Lists the files or blocks that differ between snapshots, backups and volumes.
 ///
 /// @param passwordFile for a backup; see [RepositoryOptions]
 public record SnapshotDiffService(
-    LocalServiceContext context, @Nullable Path passwordFile, @Nullable String passwordCommand) {
+    ServiceContext context, @Nullable Path passwordFile, @Nullable String passwordCommand) {
+  private static final Comparator<VolumeRange> BY_OFFSET =
+      Comparator.comparingLong(VolumeRange::offset);
+
   /// How a file differs.
   public enum ChangeKind {
     ADDED,
     CHANGED,
-    DELETED
+    DELETED,
+    RENAMED
   }
 
   /// A file that differs.
   ///
   /// @param path from the root of its file system, after `N:` in partition N; that of a directory
   ///   ends with a slash
-  public record FileChange(ChangeKind change, String path) {}
+  /// @param oldPath null unless it was renamed
+  public record FileChange(ChangeKind change, String path, @OmitIfNull @Nullable String oldPath) {}
+
+  /// What is compared of a file.
+  ///
+  /// @param identity the attributes that a rename leaves; empty for a directory
+  private record FileState(String identity, String attributes) {}
 
   /// A path keeps a name's bytes even if they are not valid UTF-8.
   private record FileKey(int partition, Path path, boolean isDirectory) {
@@ -102,7 +107,8 @@ public record SnapshotDiffService(
 
   /// Lists the files that differ. Mounts each side in turn, which requires root, and reads no
   /// file's content. A file has changed if its inode, size, mode, owner, modification time or
-  /// change time has; a directory only by its mode or owner.
+  /// change time has; a directory only by its mode or owner. A partition of two snapshots is
+  /// skipped if their mappings of it are equal.
   ///
   /// @param from a snapshot, or `REPOSITORY:BACKUP`
   /// @param to the same, or a volume; null for the volume of `from`
@@ -114,20 +120,54 @@ public record SnapshotDiffService(
     AttachmentService.requireRoot();
     context.requester().stop().arm();
     var target = to == null ? volumeOf(from) : to;
-    var before = list(from);
+    // Resolved now, because a temporary snapshot would become 'latest'.
+    var base = snapshotAt(from);
+    return compare(target, newer -> files(from, base, newer));
+  }
+
+  /// Like [#files], but `to` cannot be a volume, so it changes nothing.
+  public List<FileChange> filesOfSnapshots(StorageAddress from, StorageAddress to)
+      throws IOException {
+    AttachmentService.requireRoot();
+    return files(from, snapshotAt(from), to);
+  }
+
+  private List<FileChange> files(
+      StorageAddress from, Optional<SnapshotImageReader> base, StorageAddress to)
+      throws IOException {
+    var snapshot = snapshotAt(to);
+    var changed = snapshot.flatMap(it -> base.flatMap(it::rangesChangedSince));
+    if (changed.filter(List::isEmpty).isPresent()) {
+      return List.of();
+    }
+    try (var mounter = ImageMounter.start()) {
+      return changes(list(mounter, from, base, changed), list(mounter, to, snapshot, changed));
+    }
+  }
+
+  private static List<FileChange> changes(
+      Map<FileKey, FileState> before, Map<FileKey, FileState> after) {
+    var deleted = new HashMap<>(before);
+    deleted.keySet().removeAll(after.keySet());
+    var deletedByIdentity = new HashMap<String, FileKey>();
+    deleted.forEach((file, state) -> deletedByIdentity.put(state.identity, file));
     var changes = new ArrayList<FileChange>();
-    compare(target, this::list)
-        .forEach((file, state) -> {
-          var earlier = before.remove(file);
-          if (!state.equals(earlier)) {
-            changes.add(
-                new FileChange(
-                    earlier == null ? ChangeKind.ADDED : ChangeKind.CHANGED, file.toString()));
-          }
-        });
-    before
+    after.forEach((file, state) -> {
+      var earlier = before.get(file);
+      var old =
+          earlier == null && !file.isDirectory ? deletedByIdentity.remove(state.identity) : null;
+      if (old != null) {
+        deleted.remove(old);
+        changes.add(new FileChange(ChangeKind.RENAMED, file.toString(), old.toString()));
+      } else if (!state.equals(earlier)) {
+        changes.add(
+            new FileChange(
+                earlier == null ? ChangeKind.ADDED : ChangeKind.CHANGED, file.toString(), null));
+      }
+    });
+    deleted
         .keySet()
-        .forEach(file -> changes.add(new FileChange(ChangeKind.DELETED, file.toString())));
+        .forEach(file -> changes.add(new FileChange(ChangeKind.DELETED, file.toString(), null)));
     changes.sort(Comparator.comparing(FileChange::path));
     return changes;
   }
@@ -170,102 +210,87 @@ public record SnapshotDiffService(
     }
   }
 
-  private Map<FileKey, String> list(StorageAddress address) throws IOException {
-    var files = new HashMap<FileKey, String>();
-    BackupAccessService.ImageAction action =
-        (device, sectorBytes) -> list(address.toString(), device, sectorBytes, files);
-    if (isRepository(address.system())) {
-      var options =
-          new RepositoryOptions(address.system(), passwordFile, passwordCommand, null, false);
-      new BackupAccessService(context, options, BackupAccessService.DEFAULT_CACHE_BYTES)
-          .withImage(address.path(), action);
-    } else {
-      withSnapshot(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), action);
+  /// Empty for a backup.
+  private Optional<SnapshotImageReader> snapshotAt(StorageAddress address) throws IOException {
+    return isRepository(address.system())
+        ? Optional.empty()
+        : Optional.of(
+            SnapshotImageReader.of(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address))));
+  }
+
+  private boolean isRepository(String system) throws IOException {
+    return BackupImageReader.isRepository(context, system);
+  }
+
+  /// @param changed the ranges in which the two sides may differ; empty if unknown
+  private Map<FileKey, FileState> list(
+      ImageMounter mounter,
+      StorageAddress address,
+      Optional<SnapshotImageReader> snapshot,
+      Optional<List<VolumeRange>> changed)
+      throws IOException {
+    if (snapshot.isPresent()) {
+      return snapshot.get().withImage(mounter, null, _ -> {}, image -> list(image, changed));
+    }
+    var options =
+        new RepositoryOptions(address.system(), passwordFile, passwordCommand, null, false);
+    try (var reader = new BackupImageReader(context, options)) {
+      return reader.withImage(
+          mounter, reader.select(address.path()), null, image -> list(image, changed));
+    }
+  }
+
+  private Map<FileKey, FileState> list(MountableImage image, Optional<List<VolumeRange>> changed)
+      throws IOException {
+    var partitions = image.distinctPartitions();
+    if (partitions.stream().noneMatch(MountableImage.Partition::isReadable)) {
+      throw new StorageException.InvalidArgument(image.whyUnreadable(partitions.getLast()));
+    }
+    var comparable =
+        image.partitions().stream().map(MountableImage.Partition::range).sorted(BY_OFFSET).toList();
+    // Otherwise the partition table may differ, and the two sides would skip different partitions.
+    var withinPartitions =
+        changed.filter(ranges -> VolumeRange.subtract(ranges, comparable).isEmpty());
+    var files = new HashMap<FileKey, FileState>();
+    for (var partition : partitions) {
+      if (!partition.isReadable()) {
+        context.warn("skipped: " + image.whyUnreadable(partition));
+      } else if (partition.isLvm() // its volumes may extend to other partitions
+          || withinPartitions
+              .filter(ranges -> VolumeRange.intersect(ranges, List.of(partition.range())).isEmpty())
+              .isEmpty()) {
+        walk(image.root(partition), partition.number(), files);
+      }
     }
     return files;
   }
 
-  private boolean isRepository(String system) throws IOException {
-    return (!system.isEmpty()
-            && context
-                .findConfiguration("")
-                .filter(all -> all.hosts().stream().noneMatch(host -> host.name().equals(system)))
-                .stream()
-                .flatMap(all -> all.allRepositories().stream())
-                .anyMatch(named -> named.name().equals(system)))
-        || ObjectStores.isRemote(system)
-        || StorageAddress.directoryOf(system)
-            .filter(directory ->
-                Files.isDirectory(directory.resolve("keys"))
-                    && Files.isRegularFile(directory.resolve("config")))
-            .isPresent();
-  }
-
-  /// Ceph streams an image from its start for every backward seek, so QEMU reads that instead.
-  static void withSnapshot(ResolvedSnapshot found, BackupAccessService.ImageAction action)
-      throws IOException {
-    SnapshotCopyRun.checkReadable(found.host());
-    var system = found.host().system();
-    var snapshot = found.snapshot();
-    int sectorBytes = SectorSizes.ofContent(system, snapshot);
-    var address = snapshot.attributes().address();
-    if (address != null && RbdAddress.parse(address).isPresent()) {
-      try (var attachment = TemporaryMount.attach(address);
-          var device = FileDevice.open(attachment.device(), FileDevice.AccessMode.READ_ONLY)) {
-        action.run(device, sectorBytes);
-      }
-      return;
-    }
-    var whole = List.of(new VolumeRange(0, snapshot.sizeBytes()));
-    try (var channel = system.data().open(snapshot.uuid(), whole, false)) {
-      var device = new RangeChannelDevice(channel, whole, _ -> {});
-      try {
-        action.run(device, sectorBytes);
-      } finally {
-        device.rethrowFailure();
-      }
-    }
-  }
-
-  private void list(String name, BlockDevice device, int sectorBytes, Map<FileKey, String> files)
-      throws IOException {
-    var partitions = TemporaryMount.partitions(device, name, sectorBytes, null);
-    int skipped = 0;
-    for (var partition : partitions.entrySet()) {
-      int number = partition.getKey();
-      try (var mount =
-          TemporaryMount.open(
-              partition.getValue(),
-              number == 0 ? name : "partition %d of %s".formatted(number, name),
-              null)) {
-        walk(mount.directory(), number, files);
-      } catch (StorageException.InvalidArgument noFileSystem) {
-        if (++skipped == partitions.size()) {
-          throw noFileSystem;
-        }
-        context.warn("skipped: " + noFileSystem.getMessage());
-      }
-    }
-  }
-
-  private void walk(Path root, int partition, Map<FileKey, String> files) throws IOException {
+  private void walk(Path root, int partition, Map<FileKey, FileState> files) throws IOException {
     try (var paths = Files.walk(root)) {
       for (var each = paths.skip(1).iterator(); each.hasNext(); ) {
         if (context.requester().stop().isRequested()) {
           throw new InterruptedIOException("interrupted");
         }
         var path = each.next();
-        boolean isDirectory = Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS);
-        var attributes =
+        var found =
             Files.readAttributes(
                 path,
-                isDirectory
-                    ? "unix:mode,uid,gid"
-                    : "unix:mode,uid,gid,ino,size,lastModifiedTime,ctime",
+                "unix:isDirectory,mode,uid,gid,ino,size,lastModifiedTime,ctime",
                 LinkOption.NOFOLLOW_LINKS);
+        boolean isDirectory = Boolean.TRUE.equals(found.get("isDirectory"));
+        var owner = "%s %s %s".formatted(found.get("mode"), found.get("uid"), found.get("gid"));
         files.put(
             new FileKey(partition, root.relativize(path), isDirectory),
-            new TreeMap<>(attributes).values().toString());
+            isDirectory
+                ? new FileState("", owner)
+                : new FileState(
+                    "%d %s %s %s"
+                        .formatted(
+                            partition,
+                            found.get("ino"),
+                            found.get("size"),
+                            found.get("lastModifiedTime")),
+                    owner + " " + found.get("ctime")));
       }
     } catch (UncheckedIOException e) {
       throw new StorageException.Unavailable("cannot list the files: " + e.getMessage(), e);

@@ -543,7 +543,8 @@ public record MountService(
     if (found.equals("gpt") || found.equals("dos")) {
       throw new StorageException.InvalidArgument(
           "'%s' has partitions (%s)".formatted(name, found),
-          attach.withInstruction("get a device with '{command}', and mount one of its partitions"));
+          attach.withInstruction(
+              "get a device with '{command}', or for a snapshot add --partition N"));
     }
     if (wanted != null && !found.equals(wanted.typeName())) {
       throw new StorageException.AlreadyExists(

@@ -12,6 +12,7 @@ import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -54,6 +55,17 @@ public record ResolvedSnapshot(
   /// The system as the caller names it.
   public String system() {
     return names.systemName();
+  }
+
+  /// The address of its volume, which need not exist on this system.
+  public StorageAddress volumeAddress() {
+    var path = names.address(snapshot).path();
+    return new StorageAddress(names.system(), path.split("@", 2)[0]);
+  }
+
+  /// Where its volume is mounted.
+  public List<String> mountPoints() {
+    return names.anyOrigin(snapshot).map(RestorePath::mountPoints).orElse(List.of());
   }
 
   public Inventory inventory() {

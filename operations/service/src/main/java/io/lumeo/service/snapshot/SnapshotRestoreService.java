@@ -8,6 +8,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
@@ -19,6 +20,7 @@ import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -26,6 +28,20 @@ import org.jspecify.annotations.Nullable;
 
 /// Restores data from a snapshot: files, or a new volume.
 public record SnapshotRestoreService(ServiceContext context) {
+  /// Copies the files that the inspection on a snapshot's host cannot read.
+  public interface FallbackCopier {
+    /// Copies files, and returns where to.
+    List<String> copy(ResolvedSnapshot snapshot, List<String> paths) throws IOException;
+  }
+
+  /// The next step after a file was not found in a snapshot or backup of a volume.
+  public static Remedy historyRemedy(StorageAddress volume, String path) {
+    return RemedyAction.SHOW_FILE_HISTORY
+        .of(volume, path)
+        .readOnly()
+        .withInstruction("list the snapshots and backups that have it with '{command}'");
+  }
+
   /// Restores a snapshot to a new volume.
   public SnapshotOperationResults toNewVolume(StorageAddress address, String name)
       throws IOException {
@@ -45,12 +61,17 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// @param keepsPrivileges whether to keep setuid bits, file capabilities and device nodes
   /// @throws StorageException if the snapshot cannot be mounted or the directory is unusable
   public SnapshotOperationResults files(
-      StorageAddress address, List<String> files, @Nullable String to, boolean keepsPrivileges)
+      StorageAddress address,
+      List<String> files,
+      @Nullable String to,
+      boolean keepsPrivileges,
+      FallbackCopier fallback)
       throws IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(
-          copyOut(found.operations(context, workspace), found, files, to, keepsPrivileges));
+          copyOut(
+              found.operations(context, workspace), found, files, to, keepsPrivileges, fallback));
     }
   }
 
@@ -90,7 +111,8 @@ public record SnapshotRestoreService(ServiceContext context) {
       ResolvedSnapshot found,
       List<String> files,
       @Nullable String to,
-      boolean keepsPrivileges)
+      boolean keepsPrivileges,
+      FallbackCopier fallback)
       throws IOException, InterruptedException {
     if (found.host().throughHelper()) {
       throw new StorageException.Refused(
@@ -116,17 +138,19 @@ public record SnapshotRestoreService(ServiceContext context) {
     if (to == null) {
       requireOwn(found, directory);
     }
+    List<String> paths;
+    SnapshotInspectionReport inspection;
     try (var stop = SnapshotInspectionCanceler.arm(context.requester())) {
-      var paths = resolve(found, files, stop);
-      return toResult(
-          found,
+      paths = resolve(found, files, stop);
+      inspection =
           restores.restoreFiles(
-              found.host(), found.snapshot(), paths, directory, keepsPrivileges, stop));
+              found.host(), found.snapshot(), paths, directory, keepsPrivileges, stop);
     } finally {
       if (isNew) {
         run(found, "rmdir", directory.toString()); // succeeds only if nothing was copied
       }
     }
+    return toResult(found, paths, inspection, fallback);
   }
 
   /// Translates paths under a mount point of the snapshot's volume. Only those need a look into the
@@ -134,8 +158,7 @@ public record SnapshotRestoreService(ServiceContext context) {
   private static List<String> resolve(
       ResolvedSnapshot found, List<String> files, ProgressMonitor progress)
       throws IOException, InterruptedException {
-    var mountPoints =
-        found.names().anyOrigin(found.snapshot()).map(RestorePath::mountPoints).orElse(List.of());
+    var mountPoints = found.mountPoints();
     if (mountPoints.isEmpty()) {
       return files;
     }
@@ -193,14 +216,43 @@ public record SnapshotRestoreService(ServiceContext context) {
     }
   }
 
-  private static OperationResult toResult(
-      ResolvedSnapshot found, SnapshotInspectionReport inspection) {
-    var failures =
-        inspection.checks().stream()
-            .filter(check -> !check.passed())
-            .map(check -> check.check() + ": " + check.detail())
-            .toList();
-    var copied = inspection.copied().stream().map(file -> "copied to " + file).toList();
+  private OperationResult toResult(
+      ResolvedSnapshot found,
+      List<String> paths,
+      SnapshotInspectionReport inspection,
+      FallbackCopier fallback) {
+    var failures = new ArrayList<String>();
+    var copies = new ArrayList<>(inspection.copied());
+    var unreadable = new LinkedHashMap<String, String>();
+    // There is one outcome for each path, in order.
+    var remaining = paths.iterator();
+    for (var check : inspection.checks()) {
+      if (check.check().equals(SnapshotInspectionReport.PRIVILEGES)) {
+        continue;
+      }
+      var path = remaining.hasNext() ? remaining.next() : null;
+      var failure = check.check() + ": " + check.detail();
+      if (path != null && check.verdict() == SnapshotInspectionReport.Verdict.NOT_VERIFIABLE) {
+        unreadable.put(path, failure);
+      } else if (path != null && check.detail().equals(SnapshotInspectionReport.NOT_FOUND)) {
+        var history = historyRemedy(found.volumeAddress(), path);
+        failures.add(failure + "; " + history.withDefaultOptions(context.commandOptions()).text());
+      } else if (!check.passed()) {
+        failures.add(failure);
+      }
+    }
+    if (!unreadable.isEmpty()) {
+      try {
+        copies.addAll(fallback.copy(found, List.copyOf(unreadable.keySet())));
+      } catch (IOException e) {
+        if (!(e instanceof StorageException.NotFound
+            || e instanceof StorageException.AlreadyExists)) {
+          failures.addAll(unreadable.values());
+        }
+        failures.add(String.valueOf(e.getMessage()));
+      }
+    }
+    var copied = copies.stream().map(file -> "copied to " + file).toList();
     var notices =
         inspection.checks().stream()
             .filter(check -> check.check().equals(SnapshotInspectionReport.PRIVILEGES))

@@ -113,6 +113,12 @@ class BackupMountIT {
     assertThat(rig.ok("snapshot diff v@monday REPO:v@monday")).isEmpty();
     assertThat(rig.lumeo("snapshot diff v@monday").expectSuccess().stdout())
         .isEqualTo(result.stdout());
+    try (var mount =
+        mount("snapshot mount v@monday --partition 2 " + directory.resolve("second"))) {
+      assertThat(directory.resolve("second/sub/deleted")).hasContent("sub/deleted");
+      ProcessHandle.of(mount.pid()).orElseThrow().destroy();
+      assertThat(mount.awaitEnd()).as(mount.output()).isZero();
+    }
     assertThat(rig.lumeo("backup mount REPO v@monday " + directory.resolve("mounted")).stderr())
         .contains("--partition: 1 (8 MiB), 2 (8 MiB)");
   }

@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 @Tag("service")
 public class ReplicaPagesIT {
   /// The pages, below `docs`.
-  public static final List<String> PAGES = List.of("how-to/replicas.md", "tutorials/office-share.md");
+  public static final List<String> PAGES =
+      List.of("how-to/replicas.md", "tutorials/office-share.md");
 
   private static final String TWO_NAMES =
       """

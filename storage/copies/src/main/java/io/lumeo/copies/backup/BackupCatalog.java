@@ -118,6 +118,16 @@ public final class BackupCatalog {
           .toList();
     }
 
+    /// The directories and systems to which snapshots have been copied, as in an address.
+    public List<String> copyTargets() {
+      return destinations.keySet().stream()
+          .filter(address -> address.startsWith(POOL) || address.startsWith(SYSTEM))
+          .map(address ->
+              displayed(address.startsWith(POOL) ? address : address.replaceFirst(":[^:]*$", "")))
+          .distinct()
+          .toList();
+    }
+
     /// The addresses of the repositories whose backups were restored into a pool.
     public SortedSet<String> repositoriesRestoredInto(String pool) {
       return new TreeSet<>(

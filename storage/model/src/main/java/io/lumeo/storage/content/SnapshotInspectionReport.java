@@ -11,6 +11,9 @@ public record SnapshotInspectionReport(List<CheckOutcome> checks, List<String> c
   /// The check that is reported, as passed, if a copy has lost privileges.
   public static final String PRIVILEGES = "privileges";
 
+  /// The detail of a check whose file is in none of the file systems.
+  public static final String NOT_FOUND = "file not found";
+
   /// Starts the name of the check that a sentinel exists.
   public static final String SENTINEL_PREFIX = "find ";
 

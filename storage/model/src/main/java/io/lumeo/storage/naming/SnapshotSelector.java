@@ -83,7 +83,9 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     return copies.stream();
   }
 
-  private static boolean isReadable(Volume snapshot) {
+  /// Whether an object is a snapshot or complete copy that has its original content, and is not in
+  /// the trash.
+  public static boolean isReadable(Volume snapshot) {
     return snapshot.isSnapshot()
         && snapshot.createdAt() != null
         && snapshot.health().state() != HealthStatus.State.INVALID
