@@ -38,7 +38,7 @@ class PropertyCommandsTest {
   @Slow
   void everyVolumePropertyIsSetShownClonedAndRestored() throws IOException {
     var properties = changeable(Property.Scope.VOLUME);
-    lumeo.ok("volume set demo:v " + samples(properties));
+    run("volume set demo:v " + samples(properties)); // warns that it is not mounted
     lumeo.ok("volume clone demo:v c");
     var repository =
         "%s --password-file %s"
@@ -69,7 +69,7 @@ class PropertyCommandsTest {
     for (var scope : Property.Scope.values()) {
       var object = scope == Property.Scope.POOL ? "pool %s demo:" : "volume %s demo:v";
       for (var property : changeable(scope)) {
-        lumeo.ok(object.formatted("set") + " " + samples(List.of(property)));
+        run(object.formatted("set") + " " + samples(List.of(property)));
         assertValue(object.formatted("get"), property, true);
         lumeo.ok(object.formatted("set") + " " + property + "=default");
         assertValue(object.formatted("get"), property, false);

@@ -7,6 +7,7 @@ import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -62,7 +63,10 @@ class MountedFilesIT {
 
   @Test
   void otherUsersEnterOnRequestAndDfShowsTheCluster(@TempDir Path directory) throws IOException {
-    withCluster(directory, scratch -> run(List.of(), "other_users", scratch));
+    withCluster(
+        directory,
+        scratch -> run(List.of(), "other_users", scratch),
+        top -> assertThat(top.files()).extracting(FileVersion::path).containsExactly("private"));
   }
 
   @Nightly
@@ -109,6 +113,18 @@ class MountedFilesIT {
   }
 
   private void withCluster(Path directory, Consumer<Path> work) throws IOException {
+    withCluster(
+        directory,
+        work,
+        top -> {
+          assertThat(top.files()).extracting(FileVersion::path).containsExactly("shell");
+          assertThat(top.directories()).containsExactly("/", "out/");
+        });
+  }
+
+  /// @param check receives the cluster's top directory after the work
+  private void withCluster(Path directory, Consumer<Path> work, Consumer<FileListingPage> check)
+      throws IOException {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
     var scratch = Files.createDirectory(directory.resolve("scratch"));
     try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 1, 0);
@@ -127,9 +143,7 @@ class MountedFilesIT {
 
       work.accept(scratch);
 
-      var top = files.list(FileListingQuery.of(FileListingQuery.Scope.CURRENT, "", "/"));
-      assertThat(top.files()).extracting(FileVersion::path).containsExactly("shell");
-      assertThat(top.directories()).containsExactly("/", "out/");
+      check.accept(files.list(FileListingQuery.of(FileListingQuery.Scope.CURRENT, "", "/")));
     }
   }
 

@@ -100,7 +100,7 @@ public class SharesIT {
       sync -f /srv/docs
 
       unshare --mount bash -ex <<'END'
-      umount --lazy /srv/docs
+      umount --lazy /srv/docs /run
       mount -t tmpfs none /run; mkdir /run/samba
       lumeo volume umount vol0 --force --yes
       smbd --daemon --port 1445 </dev/null
