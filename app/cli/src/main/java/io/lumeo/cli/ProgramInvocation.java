@@ -46,6 +46,12 @@ public record ProgramInvocation(
         : new ProgramInvocation(launcher, launcher, SudoUse.NEVER, variables);
   }
 
+  /// The launcher for a command line that runs in any directory, and if possible without `PATH`.
+  public static Path launcher() {
+    var launcher = Path.of(System.getProperty("lumeo.command", PROGRAM));
+    return launcher.getParent() == null ? launcher : launcher.toAbsolutePath().normalize();
+  }
+
   static ProgramInvocation of(Path launcher, int uid, EnvironmentVariables variables) {
     SudoUse sudo;
     if (uid == 0) {

@@ -294,7 +294,7 @@ public final class BuiltInAlertRules {
               .remedies(
                   RemedyAction.LIST_REPLICAS.of("{host}").readOnly(),
                   manual(
-                      "Check the sender's alerts. If the volume is gone for good, delete its"
+                      "Check the sender's alerts. If it has deleted the volume, delete its"
                           + " copies."));
       case BACKUP_FAILED ->
           new RuleBuilder(new Gauge(Metric.BACKUP_FAILED), FLAG)

@@ -33,7 +33,10 @@ public final class CliCommandRegistry {
             ClusterCommands.entries(session),
             ClusterFileCommands.entries(session),
             List.of(ClusterUpgradeCommand.entry(session), LvmCommands.entry(session)),
-            List.of(BucketCommands.entry(session), AccessKeyCommands.entry(session), ReplicaCommands.entry(session)),
+            List.of(
+                BucketCommands.entry(session),
+                AccessKeyCommands.entry(session),
+                ReplicaCommands.entry(session)),
             operations(session))
         .flatMap(List::stream)
         .toList();

@@ -6,6 +6,7 @@ import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.ProgramInvocation;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.problem.RemedyAction;
@@ -138,7 +139,7 @@ public final class ReplicaCommands {
                     options.counts(),
                     maximumAge,
                     adopted == null ? List.of() : adopted),
-                Path.of(session.console().command()).toAbsolutePath().normalize());
+                ProgramInvocation.launcher());
     var printer = session.printer(options);
     if (options.isDryRun()) {
       session.console().warn("would allow '%s' to add copies".formatted(sender));
@@ -180,7 +181,7 @@ public final class ReplicaCommands {
   @Command(
       name = "promote",
       description = {
-        "Make a replica a writable volume that stands in for its original.",
+        "Turn a replica into a writable volume that stands in for its original.",
         "It gets no more copies of the original until you fail back or delete that volume."
       })
   int promote(

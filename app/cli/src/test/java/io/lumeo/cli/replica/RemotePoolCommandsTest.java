@@ -94,7 +94,7 @@ class RemotePoolCommandsTest {
 
     Files.move(spare.pool, directory.resolve("unmounted"));
     assertThat(office.fails(copy))
-        .contains("which earlier copies went to, is missing", "ssh spare");
+        .contains("which earlier copies went to, is missing", "on that machine");
     assertThat(spare.pool).doesNotExist();
     assertThat(office.fails("snapshot copy docs@monday spare:~/pool")).contains("absolute path");
   }

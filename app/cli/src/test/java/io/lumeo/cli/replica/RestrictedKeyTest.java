@@ -70,7 +70,7 @@ class RestrictedKeyTest {
     var key = Files.writeString(directory.resolve("a.pub"), "\uFEFFssh-rsa AAAAB3Nz= a \"b\"\r\n");
     assertThat(nas.ok("replica allow shop " + key))
         .endsWith(
-            "restrict,command=\"/usr/bin/lumeo replica serve --sender shop --dir %s\" ssh-rsa AAAAB3Nz= shop\n"
+            "restrict,command=\"lumeo replica serve --sender shop --dir %s\" ssh-rsa AAAAB3Nz= shop\n"
                 .formatted(nas.pool));
     Files.writeString(key, "ssh-rsa AAAAB3Nz= a\nssh-rsa AAAAB3Nx= b\n");
     assertThat(nas.fails("replica allow shop " + key)).contains("not one public key");

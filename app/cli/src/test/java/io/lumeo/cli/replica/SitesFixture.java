@@ -146,8 +146,7 @@ final class SitesFixture implements AutoCloseable {
       var text = new StringWriter();
       var out = new PrintWriter(text);
       var console =
-          new CliConsole(
-              new BufferedReader(Reader.nullReader()), out, out, () -> false, "/usr/bin/lumeo");
+          new CliConsole(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
       var arguments = LumeoCommand.expandArguments(typed);
       var entries = CliCommandRegistry.entries(environment(), console, StopSignal.NEVER);
       try {

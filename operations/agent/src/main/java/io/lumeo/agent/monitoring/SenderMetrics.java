@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
-/// How recent one volume's copies from a sender are. The receiver watches that itself, because a
-/// sender that is down raises no alert.
+/// The age of one volume's copies from a sender. The receiver watches that itself, because a sender
+/// that is down raises no alert.
 record SenderMetrics(SortedMap<String, String> labels, Instant upTo, Duration maximumAge) {
   /// Returns one for each volume of a configured sender, unless it is promoted. A volume that was
   /// recreated under its name takes the place of the old one.

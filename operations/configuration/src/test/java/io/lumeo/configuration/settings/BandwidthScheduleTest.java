@@ -40,7 +40,7 @@ class BandwidthScheduleTest {
           08:00,1M 18:00      | TIME,RATE
           08:00,1M 8:00,2M    | two rates
           """)
-  void aMistakeIsNamed(String text, String message) {
+  void anErrorNamesItsCause(String text, String message) {
     assertThatThrownBy(() -> BandwidthSchedule.parse(text)).hasMessageContaining(message);
   }
 }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// machine. For one use.
 final class ReconnectingTransfer implements ProgressMonitor {
   /// How long it tries without getting further.
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(10);
 
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
@@ -54,7 +54,7 @@ final class ReconnectingTransfer implements ProgressMonitor {
         }
         context.warn(
             "%s; trying to resume for %s"
-                .formatted(lost.getMessage(), HumanFormat.duration(PATIENCE)));
+                .formatted(lost.getMessage(), HumanFormat.duration(RETRY_TIMEOUT)));
         wasInterrupted = true;
         awaitConnection(lost);
       } catch (StorageException.Busy busy) {
@@ -92,7 +92,7 @@ final class ReconnectingTransfer implements ProgressMonitor {
   }
 
   private void awaitConnection(StorageException first) throws StorageException {
-    for (var last = first; context.time().nanos() - advancedNanos < PATIENCE.toNanos(); ) {
+    for (var last = first; context.time().nanos() - advancedNanos < RETRY_TIMEOUT.toNanos(); ) {
       pause(last);
       try {
         for (var system : remote) {

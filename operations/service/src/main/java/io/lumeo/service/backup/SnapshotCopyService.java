@@ -4,7 +4,6 @@ import io.lumeo.agent.backup.VerifiedTransfer;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -17,7 +16,6 @@ import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
-import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.naming.RemoteDirectory;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.Timeline;
@@ -61,16 +59,15 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
         throw new StorageException.NotFound(
             "the pool in %s, which earlier copies went to, is missing"
                 .formatted(destination.system()),
-            RemoteDirectory.parse(destination.system())
-                .map(remote ->
-                    new HostShell(remote.destination(), false)
-                        .wrap(
-                            "lumeo pool create --dir "
-                                + HumanFormat.shellQuote(remote.directory().toString())))
-                .map(RemedyAction.RUN_PROGRAM::of)
-                .orElseGet(() -> RemedyAction.SERVE_POOL.of(destination.system()))
-                .withInstruction(
-                    "check that its disk is mounted; if it is lost, create a new one with '{command}'"));
+            RemoteDirectory.parse(destination.system()).isPresent()
+                ? RemedyAction.NONE
+                    .of()
+                    .withInstruction(
+                        "check that its disk is mounted; if it is lost, create a new one on that machine")
+                : RemedyAction.SERVE_POOL
+                    .of(destination.system())
+                    .withInstruction(
+                        "check that its disk is mounted; if it is lost, create a new one with '{command}'"));
       }
       if (context.dryRun()) {
         var description =

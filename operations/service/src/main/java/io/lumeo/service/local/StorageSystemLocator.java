@@ -42,9 +42,9 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     if (system.isEmpty()) {
       return defaultSystem();
     }
-    if (ObjectStores.isBucket(system)) {
+    if (ObjectStores.isRemote(system)) {
       throw new StorageException.Unsupported(
-          "this command does not support buckets: a bucket contains only backups",
+          "this command does not support repositories, which contain only backups",
           RemedyAction.LIST_BACKUPS
               .of()
               .withInstruction(

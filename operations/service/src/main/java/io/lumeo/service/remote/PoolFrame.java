@@ -24,7 +24,7 @@ record PoolFrame(int id, Section json, Section data) {
   static final int MAX_DATA_BYTES = 1 << 20;
 
   /// Each side sends this line first. Its number changes if a release cannot talk to earlier ones.
-  private static final String GREETING = "lumeo pool protocol 1\n";
+  private static final String GREETING = "LUMEO-POOL/1\n";
 
   /// The most output of a login shell that may precede the greeting.
   private static final int MAX_NOISE_BYTES = 64 << 10;

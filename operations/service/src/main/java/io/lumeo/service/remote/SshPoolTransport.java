@@ -60,7 +60,7 @@ public final class SshPoolTransport implements PoolTransport {
   private Optional<String> reason() {
     return process.exitValue() == COMMAND_NOT_FOUND
         ? Optional.of(
-            "lumeo is not on the PATH there; install it, or set %s to its path"
+            "Lumeo is not on the PATH there; install it, or set %s to its path"
                 .formatted(PROGRAM_VARIABLE))
         : Optional.of(lastError).filter(line -> !line.isEmpty());
   }

@@ -100,7 +100,7 @@ final class LocalPoolEndpoint implements PoolEndpoint {
     var configuration = context.findConfiguration(directory.toString());
     if (sender.isPresent() && configuration.flatMap(all -> all.sender(sender.get())).isEmpty()) {
       throw new StorageException.Denied(
-          "the receiver does not list '%s' as a sender; run 'lumeo replica allow' there"
+          "the receiver does not list '%s' as a sender; allow it there first"
               .formatted(sender.get()));
     }
     return context
@@ -120,7 +120,7 @@ final class LocalPoolEndpoint implements PoolEndpoint {
 
   private StorageException missing() {
     return new StorageException.NotFound(
-        "the other machine has no pool in %s; mount its disk, or create it there with 'lumeo up'"
+        "the other machine has no pool in %s; mount its disk, or create the pool there"
             .formatted(directory));
   }
 }

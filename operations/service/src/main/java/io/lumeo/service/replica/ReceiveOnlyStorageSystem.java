@@ -205,7 +205,7 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
             .toList();
     if (!ofVolume.stream().allMatch(this::isVisible)) {
       throw new StorageException.Denied(
-          "the receiver has copies of this volume that do not belong to '%s'; run 'lumeo replica allow' with --adopt there"
+          "the receiver has copies of this volume that do not belong to '%s'; allow the sender there again, with --adopt"
               .formatted(sender));
     }
     require(change.base() == null || origin.equals(own(change.base()).origin()));

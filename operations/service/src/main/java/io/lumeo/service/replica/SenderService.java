@@ -53,7 +53,7 @@ public record SenderService(LocalServiceContext context) {
 
   /// Adds a sender to the configuration, or updates it.
   ///
-  /// @param program the absolute path of `lumeo`
+  /// @param program `lumeo`, as `sshd` can find it
   /// @throws StorageException if the file has no public key, or the system is not a pool
   public AllowedSender allow(SenderSpec spec, Path program) throws IOException {
     var key = readKey(spec.publicKey());

@@ -40,8 +40,8 @@ class ErrorResponseTest {
 
     assertThat(problem.status()).isEqualTo(status);
     assertThat(problem.code()).isEqualTo(failure.problem().code());
-    assertThat(PoolServerClient.toFailure(problem).problem()).isEqualTo(failure.problem());
-    assertThat(PoolServerClient.toFailure(problem))
+    assertThat(ErrorResponseConverter.toFailure(problem).problem()).isEqualTo(failure.problem());
+    assertThat(ErrorResponseConverter.toFailure(problem))
         .hasSameClassAs(failure)
         .hasMessage(failure.getMessage());
   }
@@ -57,7 +57,7 @@ class ErrorResponseTest {
   @Test
   void aCodeFromANewerServerIsStillAFailure() throws IOException {
     assertThat(
-            PoolServerClient.toFailure(
+            ErrorResponseConverter.toFailure(
                 JsonRecordMapper.fromTree(
                     Map.of(
                         "type",

@@ -2,8 +2,8 @@ package io.lumeo.compatibility.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
