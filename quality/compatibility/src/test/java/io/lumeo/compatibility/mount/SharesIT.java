@@ -30,7 +30,6 @@ public class SharesIT {
           smb() { smbclient "//127.0.0.1/$2" -U "$1%secret" -c "$3"; }
           says() { text=$1; shift; "$@" >said 2>&1 || true; cat said >&2; grep -q -e "$text" said; }
           await() { until eval "$1"; do sleep 0.2; done; }
-          export -f await
           """
           + "launcher='%s'\n".formatted(Launcher.path());
 
@@ -83,8 +82,9 @@ public class SharesIT {
       [ -z "$(ls /mnt/lumeo/vol0)" ]
       """;
 
-  /// The second host has its own /run, Samba and gateway. The first mounts from a gateway's
-  /// directory, which has no credentials, so its daemon reads the configured cluster.
+  /// The fence comes from a process that cannot see the mount, as on another host. The hosts share
+  /// one kernel, so the second gateway is used after the first has given up its device. A gateway's
+  /// directory has no credentials, so the daemon reads the configured cluster.
   private static final String FAILOVER =
       """
       set -x
@@ -99,20 +99,15 @@ public class SharesIT {
       await 'smb alice vol0 "put note"'
       sync -f /srv/docs
 
-      unshare --mount bash -ex <<'END'
-      umount --lazy /srv/docs /run
-      mount -t tmpfs none /run; mkdir /run/samba
-      lumeo volume umount vol0 --force --yes
-      smbd --daemon --port 1445 </dev/null
-      lumeo volume mount vol0 /srv/docs --dir cluster/gateway-2
-      await 'smbclient //127.0.0.1/vol0 -p 1445 -U alice%secret -c "get note -" </dev/null | grep kept'
-      lumeo volume umount /srv/docs
-      END
-
+      unshare --mount sh -ec 'umount --lazy /srv/docs /run; mount -t tmpfs none /run; lumeo volume umount vol0 --force --yes'
       if dd if=/dev/zero of=/srv/docs/late bs=4k count=1 conv=fsync; then exit 1; fi
       await '! grep vol0 /run/lumeo-shares/smb.conf'
       says BAD_NETWORK_NAME smb alice vol0 ls
       lumeo volume umount /srv/docs --force --yes
+
+      lumeo volume mount vol0 /srv/docs --dir cluster/gateway-2
+      await 'smb alice vol0 "get note -" | grep kept'
+      lumeo volume umount /srv/docs
       """;
 
   @TempDir private Path scratch;
