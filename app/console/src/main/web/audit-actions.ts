@@ -13,7 +13,7 @@ export function actionName(verb: string, t: Messages): string {
 }
 
 const COLLECTIONS = new Set(
-  `audit channels configuration growth-rules holds links migrations nodes policies pools repositories reports session silences snapshots systems tasks tokens trash users
+  `audit channels configuration growth-rules holds links migrations nodes policies pools replicas repositories reports session silences snapshots systems tasks tokens trash users
   versions volumes`.split(/\s+/),
 );
 const UUID = /^[\da-zA-Z]{6,8}(-[\da-zA-Z]{4,6}){4,6}-?[\da-zA-Z]*$/;

@@ -18,6 +18,7 @@ export type Allocation = Schemas['PoolAllocationView'];
 export type Task = Schemas['TaskView'];
 export type Migration = Schemas['MigrationStatus'];
 export type MigrationResult = Schemas['MigrationResult'];
+export type Replica = Schemas['ReplicaRow'];
 export type Thresholds = Schemas['UsageThresholds'];
 export type System = Schemas['StorageSystemView'];
 export type Pool = Schemas['StoragePoolView'];

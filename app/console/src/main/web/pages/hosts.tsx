@@ -11,6 +11,7 @@ import { Link, to } from '../router.tsx';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Pools } from './pools.tsx';
+import { Replicas } from './replicas.tsx';
 
 /** Lists the managed systems and their reachability. */
 export function HostsPage() {
@@ -102,9 +103,12 @@ function Details({ system }: { system: System }) {
         )}
       </Facts>
       {system.lastSeenAt !== null && (
-        <Section title={t.pages.pools}>
-          <Pools system={system.name} />
-        </Section>
+        <>
+          <Section title={t.pages.pools}>
+            <Pools system={system.name} />
+          </Section>
+          <Replicas system={system.name} />
+        </>
       )}
     </>
   );

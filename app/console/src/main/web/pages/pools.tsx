@@ -19,6 +19,7 @@ import { AlertsOf } from './alerts.tsx';
 import { GrowPool } from './changes.tsx';
 import { UnreachableHosts } from './hosts.tsx';
 import { PropertiesSection } from './properties.tsx';
+import { Replicas } from './replicas.tsx';
 import { ClearDiskErrors, ScrubPool } from './scrub.tsx';
 import { Volumes } from './volumes.tsx';
 import { Suggested } from '../components/suggested.tsx';
@@ -157,6 +158,7 @@ function Details({ pool }: { pool: Located<Pool> }) {
         {pool.checksums && <Fact name={t.scrub.checksums}>{t.scrub.checksumsBuilt(pool.checksums.builtPercent)}</Fact>}
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
+      <Replicas system={pool.system} pool={pool.uuid} />
       <PropertiesSection name={address(pool.system, pool.path)} path={at(pool.system, 'pools', pool.uuid)} />
       <IoHistory system={pool.system} uuid={pool.uuid} pool={pool.uuid} />
       <Busiest system={pool.system} pool={pool.uuid} />

@@ -26,6 +26,7 @@ import { MoveButton, Moving } from './migration.tsx';
 import { CreatePolicy } from './policies.tsx';
 import { PropertiesSection } from './properties.tsx';
 import { Recovery } from './recovery.tsx';
+import { FailBackButton } from './replicas.tsx';
 import { Shares } from './shares.tsx';
 import { fillOf, kindOf } from './volumes.tsx';
 import { Suggested } from '../components/suggested.tsx';
@@ -96,6 +97,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       })}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
       {!isSnapshot && <MoveButton volume={volume} />}
+      {!isSnapshot && <FailBackButton volume={volume} />}
       <Opener label={t.changes.rename} dialog={(onClose) => <Rename volume={volume} onClose={onClose} />} />
       <Opener label={t.tags} dialog={(onClose) => <SetTags volume={volume} onClose={onClose} />} />
       {capabilities.includes('trash') && (

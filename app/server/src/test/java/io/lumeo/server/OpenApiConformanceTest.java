@@ -131,6 +131,7 @@ class OpenApiConformanceTest {
     var migration = server.beginMigration();
     var names = server.populate();
     names.put("migration", migration);
+    server.addReplica();
     var valid = new ValidRequests(names);
     var wrong = new ArrayList<String>();
     for (var operation : document.operations()) {

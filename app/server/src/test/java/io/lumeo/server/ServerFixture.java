@@ -236,6 +236,21 @@ final class ServerFixture implements AutoCloseable {
     return String.valueOf(((Map<?, ?>) all.getFirst()).get("id"));
   }
 
+  /// Gives the served pool a replica of `atlas`, a new volume of the system that [#beginMigration]
+  /// has added.
+  void addReplica() throws IOException, InterruptedException {
+    var rack = "/api/v1/systems/rack";
+    create(
+        "POST",
+        rack + "/volumes",
+        "{\"name\": \"atlas\", \"pool\": \"upper\", \"sizeBytes\": 1048576}");
+    create(
+        "POST",
+        rack + "/snapshots",
+        "{\"name\": \"first\", \"origin\": \"atlas\", \"readOnly\": true}");
+    create("POST", rack + "/snapshots/atlas@first/copy", "{\"system\": \"local\"}");
+  }
+
   // --- users
 
   /// Adds a user and logs in.
@@ -327,6 +342,7 @@ final class ServerFixture implements AutoCloseable {
     names.put("change", trim);
     names.put("plan", create("POST", "/api/v1/systems/local/plans", trim).field("id"));
     names.put("removed", "old");
+    names.put("replica", "atlas");
     names.put("export", "db");
     names.put("snapshot", "db-before");
     names.put("earlier", "db-empty");

@@ -32,13 +32,14 @@ final class ValidRequests {
     this.unused = new HashSet<>(particulars.keySet());
   }
 
-  /// Returns the path without a query. Trash paths use a different volume, and checksums belong to
-  /// the pool.
+  /// Returns the path without a query. Trash and failback paths use different volumes, and
+  /// checksums belong to the pool.
   String path(Operation operation) {
     return fill(
         operation
             .path()
             .replace("/trash/{volume}", "/trash/{removed}")
+            .replace("/{volume}/failback", "/{replica}/failback")
             .replaceFirst("\\{uuid}(?=/(verify|confirm)$)", "{poolUuid}"),
         ValidRequests::encoded);
   }

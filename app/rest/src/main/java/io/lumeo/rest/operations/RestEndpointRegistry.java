@@ -13,6 +13,7 @@ import io.lumeo.service.server.ServedPoolService;
 import io.lumeo.service.server.StorageSystemRegistry;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /// The groups of REST routes that a server mounts.
@@ -48,10 +49,12 @@ public final class RestEndpointRegistry {
   public static EndpointGroup ofAgent(
       AgentFacade managed, StorageSystemRegistry systems, String version) {
     var policies = new PolicyEndpoints(managed, systems);
+    var transfers = ConcurrentHashMap.<String>newKeySet();
     var monitoring = new MonitoringService(managed);
     return withTargetedRemedies(
         systems,
-        new SnapshotEndpoints(systems),
+        new SnapshotEndpoints(systems, transfers),
+        new ReplicaEndpoints(systems, transfers),
         new ScrubEndpoints(systems),
         new BackupEndpoints(systems),
         new FileBrowserEndpoints(systems),
@@ -84,11 +87,11 @@ public final class RestEndpointRegistry {
             .toList();
   }
 
-  /// The error of a copy may concern either system.
+  /// The error of a copy or a failback may concern either system.
   private static List<String> options(
       StorageSystemRegistry systems, ApiRoute route, RequestContext call) {
     return route.template().startsWith(StorageSystemEndpoints.SYSTEM)
-            && !route.template().endsWith("/copy")
+            && !route.template().matches(".*/(copy|failback)")
         ? systems.commandOptions(call.pathParam("system"))
         : systems.commandOptions();
   }

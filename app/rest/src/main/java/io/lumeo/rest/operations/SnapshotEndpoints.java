@@ -21,7 +21,6 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// The routes that hold, verify and copy snapshots, and download files from them. They need an
@@ -36,11 +35,11 @@ final class SnapshotEndpoints implements EndpointGroup {
   private final StorageSystemRegistry systems;
 
   /// The volume and target pool of each running copy: two would write to the same partial copy.
-  private final Set<String> copying = ConcurrentHashMap.newKeySet();
+  private final Set<String> copying;
 
-  SnapshotEndpoints(StorageSystemRegistry systems) {
-
+  SnapshotEndpoints(StorageSystemRegistry systems, Set<String> copying) {
     this.systems = systems;
+    this.copying = copying;
   }
 
   /// A request to hold a snapshot.

@@ -78,6 +78,9 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
   public record VolumeRollbackRequest(
       String snapshot, @Nullable Boolean keepSnapshot, @Nullable Boolean safetySnapshot) {}
 
+  /// A request to send a dm-thin message, such as `create_thin 0`.
+  public record PoolMessageRequest(String message) {}
+
   @Override
   public List<ApiRoute> routes() {
     return List.of(

@@ -18,6 +18,7 @@ import io.lumeo.storage.VolumeSpace;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.PropertyForms;
@@ -108,10 +109,12 @@ public record VolumeView(
   /// @param origin the origin's name, or null
   /// @param originUuid the origin's UUID, even if it was deleted; or null
   /// @param externalOrigin the file that backs unwritten blocks, or null
+  /// @param promotedFor the UUID of the original if this is a promoted replica; otherwise null
   public record Lineage(
       @Nullable String origin,
       @Nullable String originUuid,
       @Nullable String externalOrigin,
+      @Nullable String promotedFor,
       @Nullable Instant createdAt) {
     static Lineage of(Volume volume, VolumeNameResolver names) {
       return new Lineage(
@@ -122,6 +125,7 @@ public record VolumeView(
               .orElse(null),
           volume.origin(),
           volume.attributes().externalOrigin(),
+          ReplicaTags.originalIn(volume.tags()).orElse(null),
           volume.createdAt());
     }
   }

@@ -37,8 +37,16 @@ import org.jspecify.annotations.Nullable;
 /// The original keeps its UUID, and so its policies, shares and replicas. Neither side loses data:
 /// the original gets a safety snapshot, and the promoted volume stays under another name. So an
 /// interrupted failback is simply repeated.
-public record FailbackService(ServiceContext context) {
+///
+/// @param running the failbacks and [copies][SnapshotCopyService] in progress, shared by the
+///   requests of a process and thread-safe
+public record FailbackService(ServiceContext context, Set<String> running) {
   private static final String FENCE_SUFFIX = "-failed-back-";
+
+  /// For a process that runs one request.
+  public FailbackService(ServiceContext context) {
+    this(context, new HashSet<>());
+  }
 
   /// Fails back. If the promoted volume is in use, it only copies the changes so far.
   ///
@@ -55,12 +63,31 @@ public record FailbackService(ServiceContext context) {
                     RemedyAction.START_MIGRATION
                         .of(promoted.name())
                         .withInstruction("move it with '{command}'")));
-    return new Failback(context, promoted, original, destination).run();
+    var failback =
+        new Failback(context, running, address.system(), promoted, original, destination);
+    if (context.dryRun()) {
+      return failback.run();
+    }
+    var key = promoted.snapshot().uuid();
+    if (!running.add(key)) {
+      throw new StorageException.Busy(
+          "%s is already being failed back; wait for that to finish".formatted(promoted.name()));
+    }
+    try {
+      return failback.run();
+    } finally {
+      running.remove(key);
+      context.refresh(promoted.host().name());
+      context.refresh(destination.system());
+    }
   }
 
+  /// @param system that of the promoted volume, as an address names it
   /// @param original the UUID of the original
   private record Failback(
       ServiceContext context,
+      Set<String> running,
+      String system,
       ResolvedSnapshot promoted,
       String original,
       SnapshotCopyDestination destination) {
@@ -85,7 +112,7 @@ public record FailbackService(ServiceContext context) {
           "this will %s%s"
               .formatted(
                   action, existing.isEmpty() ? "" : "; a snapshot keeps its present content"));
-      var source = steps(promoted.names().system());
+      var source = steps(system);
       var fenced = fencedName();
       var results = new ArrayList<OperationResult>();
       source.apply(new Change.Rename(volume.uuid(), fenced));
@@ -163,12 +190,9 @@ public record FailbackService(ServiceContext context) {
     private Volume copy(List<OperationResult> results) throws IOException {
       var uuid = promoted.snapshot().uuid();
       var report =
-          new SnapshotCopyService(context, new HashSet<>())
+          new SnapshotCopyService(context, running)
               .copy(
-                  VolumeLookup.volume(new StorageAddress(promoted.names().system(), uuid)),
-                  destination,
-                  null,
-                  false);
+                  VolumeLookup.volume(new StorageAddress(system, uuid)), destination, null, false);
       results.add(report.results().getLast());
       var path = Objects.requireNonNull(report.copy()).address().path();
       var name = path.substring(path.lastIndexOf('@') + 1);
@@ -264,8 +288,8 @@ public record FailbackService(ServiceContext context) {
           .matches(Pattern.quote(name()) + "(-failed-back-.*)?-\\d{8}T\\d{6}Z(\\.\\d+)?");
     }
 
-    private ChangeSteps steps(String system) throws IOException {
-      return new ChangeSteps(context, context.open(system));
+    private ChangeSteps steps(String name) throws IOException {
+      return new ChangeSteps(context, context.open(name));
     }
   }
 }

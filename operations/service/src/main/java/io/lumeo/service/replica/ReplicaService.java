@@ -37,6 +37,7 @@ public record ReplicaService(ServiceContext context) {
   /// The replica of one volume.
   ///
   /// @param from the system and the volume that it is a replica of
+  /// @param poolUuid the pool of its newest copy
   /// @param newest the UUID of its newest copy
   /// @param upTo when the snapshot of that copy was taken
   /// @param promoted the name of the volume that stands in for the original; null if there is none
@@ -44,6 +45,7 @@ public record ReplicaService(ServiceContext context) {
       String volume,
       String from,
       int copies,
+      String poolUuid,
       String newest,
       Instant upTo,
       @Nullable String promoted) {}
@@ -60,6 +62,7 @@ public record ReplicaService(ServiceContext context) {
                         replica.name(),
                         VolumeTags.copiedFromIn(replica.newest().tags()).orElseThrow(),
                         replica.copies().size(),
+                        replica.newest().pool(),
                         replica.newest().uuid(),
                         replica.upTo(),
                         replica.promoted().map(Volume::name).orElse(null)))
