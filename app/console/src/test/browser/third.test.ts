@@ -63,3 +63,27 @@ test('a volume moves to another shelf, and its page shows the new address', asyn
   await page.getByRole('link', { name: 'rack:lower', exact: true }).waitFor();
   await visit.end();
 });
+
+test('a replica is promoted on the page of its pool, and fails back', async ({ browser }) => {
+  const removeAnnex = await addHost('annex', 'kind: fake');
+  await api('POST', '/systems/rack/volumes', { name: 'atlas', pool: 'upper', sizeBytes: 1 << 20 });
+  await api('POST', '/systems/rack/snapshots', { name: 'first', origin: 'atlas', readOnly: true });
+  await api('POST', '/systems/rack/snapshots/atlas@first/copy', { system: 'annex', pool: 'lower' });
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+
+  await visit.go('/pools/annex/lower');
+  await page.getByRole('button', { name: /^Promote:/ }).click();
+  await visit.confirm('Promote');
+  await page.getByRole('row', { name: /rack/ }).getByRole('link', { name: 'atlas', exact: true }).click();
+
+  const failBack = page.getByRole('button', { name: 'Fail back', exact: true });
+  await failBack.click();
+  await page.getByRole('dialog').getByLabel('System of the original').selectOption('rack');
+  await page.getByRole('dialog').getByLabel('Pool').selectOption({ label: 'upper' });
+  await visit.confirm('Fail back');
+  await page.getByRole('heading', { level: 1, name: /^atlas-failed-back-/ }).waitFor();
+  await failBack.waitFor({ state: 'detached' });
+  await visit.end();
+  await removeAnnex();
+});
