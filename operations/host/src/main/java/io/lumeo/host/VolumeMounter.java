@@ -384,7 +384,7 @@ public final class VolumeMounter {
       DEVICES.abort(attachment.id());
     }
     boolean hadShare = ShareManager.SYSTEM.find(attachment.id()).isPresent();
-    ShareManager.SYSTEM.withdrawFor(attachment.id(), () -> removeMounts(status, false));
+    ShareManager.SYSTEM.withdrawFor(attachment.id(), force, () -> removeMounts(status, false));
     DEVICES.detach(attachment.id());
     if (hadShare) {
       releaseUnmountedSnapshots(attachment);

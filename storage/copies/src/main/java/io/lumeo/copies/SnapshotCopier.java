@@ -400,6 +400,7 @@ public final class SnapshotCopier {
       var pair = new SnapshotCopyPair(proposal.snapshot(), copy);
       var fingerprint = verifier.fingerprint(pair).map(VolumeTags::fingerprint);
       if (verifier.matches(pair, proposal.base())) {
+        ReplicaTags.checkNotPromoted(originOf(proposal.snapshot()), target.basicInventory());
         applier.applyOrThrow(target, new Change.CompleteCopy(uuid));
         if (fingerprint.isPresent()) {
           applier.applyOrThrow(

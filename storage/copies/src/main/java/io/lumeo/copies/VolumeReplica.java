@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The usable copies that a system has of another system's volume.
@@ -19,8 +20,18 @@ import java.util.stream.Collectors;
 public record VolumeReplica(String original, List<Volume> copies, Optional<Volume> promoted) {
   /// Returns the replicas in a complete inventory, by name.
   public static List<VolumeReplica> allIn(Inventory inventory) {
+    return of(inventory, copy -> !copy.tags().contains(VolumeTags.DIVERGED));
+  }
+
+  /// Like [#allIn], but also with the copies that differ from their source.
+  public static List<VolumeReplica> includingDivergedIn(Inventory inventory) {
+    return of(inventory, _ -> true);
+  }
+
+  private static List<VolumeReplica> of(Inventory inventory, Predicate<Volume> selected) {
     return inventory.volumes().stream()
-        .filter(VolumeReplica::isUsableCopy)
+        .filter(VolumeReplica::isCompleteCopy)
+        .filter(selected)
         .collect(Collectors.groupingBy(SnapshotCopier::originOf))
         .entrySet()
         .stream()
@@ -34,14 +45,13 @@ public record VolumeReplica(String original, List<Volume> copies, Optional<Volum
         .toList();
   }
 
-  private static boolean isUsableCopy(Volume volume) {
+  private static boolean isCompleteCopy(Volume volume) {
     var tags = volume.tags();
     return VolumeTags.copiedFromIn(tags).isPresent()
         && VolumeTags.copySourceIn(tags).isPresent()
         && volume.isSnapshot()
         && !volume.isIncompleteCopy()
-        && !VolumeTags.isInTrash(tags)
-        && !tags.contains(VolumeTags.DIVERGED);
+        && !VolumeTags.isInTrash(tags);
   }
 
   public Volume newest() {

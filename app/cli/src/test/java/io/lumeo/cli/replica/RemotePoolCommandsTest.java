@@ -208,6 +208,28 @@ class RemotePoolCommandsTest {
   }
 
   @Test
+  void failingBackWithoutACommonSnapshotKeepsTheOriginalUnderAnotherName() throws IOException {
+    push("monday");
+    var uuid = office.find("docs").uuid();
+    nas.ok("replica promote docs");
+    nas.writeRandom("docs", 0, MIB);
+    var content = nas.read("docs");
+    office.ok("snapshot delete docs@monday --force --purge --yes");
+    // As an interrupted failback leaves it.
+    office.ok("volume rename docs docs-replaced-20200101T000000Z");
+    office.ok("volume create docs 1M");
+
+    assertThat(nas.ok("replica failback docs %s --yes".formatted(office.address())))
+        .contains("recreated");
+
+    assertThat(Arrays.mismatch(office.read("docs"), content)).isEqualTo(-1);
+    assertThat(office.find(uuid).name()).isEqualTo("docs-replaced-20200101T000000Z");
+    assertThat(office.inventory().volumes())
+        .filteredOn(volume -> volume.name().startsWith("docs-replaced-"))
+        .hasSize(2);
+  }
+
+  @Test
   void aFailedFailbackLeavesThePromotedVolumeUsable() throws IOException {
     push("monday");
     nas.ok("replica promote docs");

@@ -175,6 +175,32 @@ class RestrictedKeyTest {
   }
 
   @Test
+  void aChecksumCoversWholeSectors() throws IOException {
+    var data = connect().data();
+    var copy = connect().inventory().volumes().getFirst().uuid();
+    var sector = new VolumeRange(512, 512);
+
+    for (var extents :
+        List.of(
+            List.of(new VolumeRange(0, 1)),
+            List.of(new VolumeRange(1, 512)),
+            List.of(sector, sector))) {
+      assertThatThrownBy(() -> data.open(copy, extents, false).close())
+          .isInstanceOf(StorageException.Denied.class);
+    }
+  }
+
+  @Test
+  void aCopyThatWasBegunBeforeTheNewestCannotBeCompleted() throws IOException {
+    var receiver = connect();
+    var early = apply(receiver, begin(receiver, "fresh", "x", sites.now())).volumes().getFirst();
+    add(receiver, "fresh", "y", sites.now().plusSeconds(1));
+
+    assertThatThrownBy(() -> apply(receiver, new Change.CompleteCopy(early)))
+        .hasMessageContaining("accepts no older one");
+  }
+
+  @Test
   void aFloodOfCopiesDoesNotExpireEarlierOnes() throws IOException {
     var docs = office.find("docs").uuid();
     var content = office.read("docs@monday");

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// A presigned URL of AWS Signature Version 2, which `s3cmd signurl` and by default boto3 create.
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
 /// another operation.
 final class PresignedUrlV2 implements RequestSignature {
   private static final List<String> CONTENT_HEADERS = List.of("content-md5", "content-type");
+  private static final Pattern PARAMETER = Pattern.compile("&[\\w-]+(=|&|$)");
 
   private final S3Request request;
   private final String resource;
@@ -52,10 +54,31 @@ final class PresignedUrlV2 implements RequestSignature {
       throw Code.ACCESS_DENIED.exception(
           "a URL with a Signature also needs AWSAccessKeyId, and Expires in seconds since 1970");
     }
+    if (!url.isUnambiguous()) {
+      throw Code.ACCESS_DENIED.exception(
+          "a parameter or header has a character that Signature Version 2 cannot protect; use Version 4");
+    }
     if (now.getEpochSecond() >= Long.parseLong(url.expires)) {
       throw Code.ACCESS_DENIED.exception("the URL has expired");
     }
     return url;
+  }
+
+  /// The string to sign has no escapes, so a value could otherwise swallow the signed parameter or
+  /// header after it.
+  private boolean isUnambiguous() {
+    return request.query().entrySet().stream()
+            .allMatch(it -> isPlain(it.getKey(), it.getValue()) && !hasParameter(it.getValue()))
+        && request.headers().entrySet().stream()
+            .allMatch(it -> isPlain(it.getKey(), it.getValue()));
+  }
+
+  private static boolean isPlain(String name, String value) {
+    return name.chars().noneMatch(c -> "&=:\n".indexOf(c) >= 0) && value.indexOf('\n') < 0;
+  }
+
+  private static boolean hasParameter(String value) {
+    return PARAMETER.matcher(value).find();
   }
 
   @Override

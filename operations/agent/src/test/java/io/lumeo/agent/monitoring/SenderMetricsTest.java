@@ -50,6 +50,16 @@ class SenderMetricsTest {
   }
 
   @Test
+  void aSenderCannotHideByMarkingItsCopiesAsDiverged() throws StorageException {
+    var copy = begin("office", "docs", "one", START);
+    complete(copy);
+    apply(new Change.SetTags(copy, new TreeSet<>(List.of(VolumeTags.DIVERGED)), new TreeSet<>()));
+
+    assertThat(SenderMetrics.of(configuration, List.of(pool.contents())))
+        .containsExactly(new SenderMetrics(labels("docs"), Instant.EPOCH, Duration.ofHours(3)));
+  }
+
+  @Test
   void aPromotedReplicaIsNotLate() throws StorageException {
     var copy = begin("office", "docs", "one", START);
     complete(copy);

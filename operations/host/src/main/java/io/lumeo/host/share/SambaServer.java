@@ -34,12 +34,11 @@ record SambaServer(Path directory) implements ShareServer {
   @Override
   public void publish(VolumeShare share) throws IOException {
     var file = sectionFile(share.key());
-    Map<String, Map<String, String>> configured;
+    ShareTools.requireInstalled("samba", "smbd");
+    var configured = readConfiguration();
     try {
-      ShareTools.requireInstalled("samba", "smbd");
-      configured = readConfiguration();
       requireFreeName(share, configured);
-    } catch (IOException e) {
+    } catch (StorageException.AlreadyExists | StorageException.InvalidArgument e) {
       withdraw(share.key());
       throw e;
     }

@@ -7,6 +7,7 @@ import io.lumeo.host.records.LockFile;
 import io.lumeo.host.share.ShareStatus.Part;
 import io.lumeo.host.share.ShareStatus.PartProblem;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,6 +25,7 @@ public final class ShareManager {
   /// The manager that all commands and the host daemon share.
   public static final ShareManager SYSTEM = ofHost();
 
+  private static final System.Logger LOG = System.getLogger(ShareManager.class.getName());
   private static final String SUFFIX = ".json";
 
   /// The step that needs a share to be out of the way.
@@ -138,12 +140,23 @@ public final class ShareManager {
   }
 
   /// Ends an attachment's share and then unmounts it. If that fails, the share returns.
-  public void withdrawFor(String attachment, Unmount unmount) throws IOException {
+  ///
+  /// @param force unmounts even if a server fails; the record then stays, for the daemon to retry
+  public void withdrawFor(String attachment, boolean force, Unmount unmount) throws IOException {
     var share = find(attachment).map(ShareStatus::share).orElse(null);
     try {
-      withdraw(attachment);
-      if (share != null && share.nfs().isOn() && server(Part.NFS) instanceof KernelNfsServer nfs) {
-        nfs.releaseFiles(share.mount().path());
+      try {
+        withdraw(attachment);
+        if (share != null
+            && share.nfs().isOn()
+            && server(Part.NFS) instanceof KernelNfsServer nfs) {
+          nfs.releaseFiles(share.mount().path());
+        }
+      } catch (IOException e) {
+        if (!force) {
+          throw e;
+        }
+        LOG.log(Level.WARNING, "cannot end the share: " + e.getMessage());
       }
       unmount.run();
     } catch (IOException e) {

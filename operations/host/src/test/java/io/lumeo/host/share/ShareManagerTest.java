@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +98,7 @@ class ShareManagerTest {
     assertThatThrownBy(() ->
             manager.withdrawFor(
                 "a",
+                false,
                 () -> {
                   assertThat(published()).isEmpty();
                   throw new IOException("busy");
@@ -104,6 +106,22 @@ class ShareManagerTest {
         .hasMessage("busy");
 
     assertThat(published()).containsExactly(share, share);
+  }
+
+  @Test
+  void aForcedUnmountDoesNotDependOnTheServers() throws IOException {
+    var manager = manager();
+    var _ = manager.apply(share("/srv/a", true));
+    var unmounted = new AtomicBoolean();
+    fault =
+        () -> {
+          throw new IOException("hung");
+        };
+
+    manager.withdrawFor("a", true, () -> unmounted.set(true));
+
+    assertThat(unmounted).isTrue();
+    assertThat(manager.find("a")).isPresent();
   }
 
   @Test

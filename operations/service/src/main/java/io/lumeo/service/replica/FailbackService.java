@@ -10,6 +10,7 @@ import io.lumeo.service.backup.SnapshotCopyService;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.StorageAddress;
@@ -41,7 +42,9 @@ import org.jspecify.annotations.Nullable;
 /// @param running the failbacks and [copies][SnapshotCopyService] in progress, shared by the
 ///   requests of a process and thread-safe
 public record FailbackService(ServiceContext context, Set<String> running) {
-  private static final String FENCE_SUFFIX = "-failed-back-";
+  private static final String FENCE_SUFFIX = "-failed-back";
+  private static final String REPLACED_SUFFIX = "-replaced";
+  private static final String TIME = "-\\d{8}T\\d{6}Z(\\.\\d+)?$";
 
   /// For a process that runs one request.
   public FailbackService(ServiceContext context) {
@@ -113,7 +116,7 @@ public record FailbackService(ServiceContext context, Set<String> running) {
               .formatted(
                   action, existing.isEmpty() ? "" : "; a snapshot keeps its present content"));
       var source = steps(system);
-      var fenced = fencedName();
+      var fenced = suffixed(promoted.inventory(), volume, name() + FENCE_SUFFIX);
       var results = new ArrayList<OperationResult>();
       source.apply(new Change.Rename(volume.uuid(), fenced));
       try {
@@ -145,10 +148,8 @@ public record FailbackService(ServiceContext context, Set<String> running) {
                 .formatted(destination.system()));
       }
       var existing = originalIn(target.inventory());
-      if (existing.isPresent() && target.host().system().isInUse(original)) {
-        throw new StorageException.Busy(
-            "the original, %s on %s, is in use; stop using it first"
-                .formatted(existing.get().name(), destination.system()));
+      if (existing.isPresent()) {
+        requireUnusedOnTarget(target.host().system(), existing.get());
       }
       if (existing.isEmpty()
           && target.inventory().volumes().stream()
@@ -160,18 +161,27 @@ public record FailbackService(ServiceContext context, Set<String> running) {
       return existing;
     }
 
+    private void requireUnusedOnTarget(StorageSystem target, Volume volume)
+        throws StorageException {
+      if (target.isInUse(volume.uuid())) {
+        throw new StorageException.Busy(
+            "the original, %s on %s, is in use; stop using it first"
+                .formatted(volume.name(), destination.system()));
+      }
+    }
+
     private Optional<Volume> originalIn(Inventory inventory) {
       return inventory.volume(original).filter(volume -> !VolumeTags.isInTrash(volume.tags()));
     }
 
     /// The name before the fence, also after an interruption.
     private String name() {
-      return promoted.snapshot().name().replaceFirst(FENCE_SUFFIX + "\\d{8}T\\d{6}Z$", "");
+      return promoted.snapshot().name().replaceFirst(FENCE_SUFFIX + TIME, "");
     }
 
-    private String fencedName() {
-      var stem = name() + FENCE_SUFFIX.substring(0, FENCE_SUFFIX.length() - 1);
-      return promoted.inventory().snapshotName(promoted.snapshot().withName(stem), context.now());
+    /// Returns a name that ends in the time.
+    private String suffixed(Inventory inventory, Volume volume, String stem) {
+      return inventory.snapshotName(volume.withName(stem), context.now());
     }
 
     private boolean isInUse() throws StorageException {
@@ -225,12 +235,23 @@ public record FailbackService(ServiceContext context, Set<String> running) {
             existing.name(),
             "failed back; its previous content is in snapshot '%s'".formatted(safety));
       }
-      target.apply(new Change.Rename(original, safety));
-      target.apply(clone(copy, existing.name(), null));
+      // A repeated failback finds the original renamed, and perhaps an earlier clone in its place.
+      var name = existing.name().replaceFirst(REPLACED_SUFFIX + TIME, "");
+      var kept = existing;
+      for (var volume : inventory.volumes()) {
+        if (!volume.isSnapshot()
+            && volume.pool().equals(existing.pool())
+            && volume.name().equals(name)) {
+          kept = volume.withName(suffixed(inventory, volume, name + REPLACED_SUFFIX));
+          requireUnusedOnTarget(target.system(), volume);
+          target.apply(new Change.Rename(volume.uuid(), kept.name()));
+        }
+      }
+      target.apply(clone(copy, name, null));
       return OperationResult.done(
           destination.system(),
-          existing.name(),
-          "recreated; its previous content is in volume '%s'".formatted(safety));
+          name,
+          "recreated; its previous content is in volume '%s'".formatted(kept.name()));
     }
 
     /// A system rolls back only to a snapshot that descends from the volume, and a full copy does
@@ -284,8 +305,7 @@ public record FailbackService(ServiceContext context, Set<String> running) {
 
     /// Whether a failback has taken the copy's snapshot, and no user has named it.
     private boolean isOwn(Volume copy) {
-      return copy.name()
-          .matches(Pattern.quote(name()) + "(-failed-back-.*)?-\\d{8}T\\d{6}Z(\\.\\d+)?");
+      return copy.name().matches(Pattern.quote(name()) + "(" + FENCE_SUFFIX + "-.*)?" + TIME);
     }
 
     private ChangeSteps steps(String name) throws IOException {

@@ -6,6 +6,7 @@ import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.host.StorageDirectories;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.client.PoolLocationRecord;
@@ -59,6 +60,9 @@ final class LocalPoolEndpoint implements PoolEndpoint {
 
   @Override
   public synchronized StorageSystem system() throws IOException {
+    if (sender.isPresent() && exists()) {
+      var _ = configuration();
+    }
     if (system == null) {
       if (!exists()) {
         PoolLocationRecord.requireMounted(directory);
@@ -95,17 +99,22 @@ final class LocalPoolEndpoint implements PoolEndpoint {
     return changes().change(request).outcome().orElseThrow();
   }
 
-  /// Reads the configuration anew, because a connection can outlast a sender's permission.
   private ChangeService changes() throws IOException {
+    var configuration = configuration();
+    return context
+        .changes(configuration)
+        .guardedBy(ManualChangeChecks.of(context, system().name(), configuration));
+  }
+
+  /// Reads it anew, because a connection can outlast a sender's permission.
+  private Optional<Configuration> configuration() throws IOException {
     var configuration = context.findConfiguration(directory.toString());
     if (sender.isPresent() && configuration.flatMap(all -> all.sender(sender.get())).isEmpty()) {
       throw new StorageException.Denied(
           "the receiver does not list '%s' as a sender; allow it there first"
               .formatted(sender.get()));
     }
-    return context
-        .changes(configuration)
-        .guardedBy(ManualChangeChecks.of(context, system().name(), configuration));
+    return configuration;
   }
 
   private ChangeAuthor author(String reason) throws IOException {

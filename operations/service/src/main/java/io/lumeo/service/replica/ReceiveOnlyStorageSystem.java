@@ -2,6 +2,7 @@ package io.lumeo.service.replica;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.SenderSettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.PolicyRunKey;
@@ -112,10 +113,16 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
     return system.data().unmodifiedExtents(own(snapshot).uuid());
   }
 
-  /// The driver lets only an incomplete copy be written.
+  /// The driver lets only an incomplete copy be written. Everything is done in whole sectors: the
+  /// checksum of a few unknown bytes would reveal them.
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
       throws StorageException {
+    long end = 0;
+    for (var extent : extents) {
+      require(extent.offset() >= end && isWholeSectors(extent.offset(), extent.lengthBytes()));
+      end = extent.end();
+    }
     var channel = system.data().open(own(volume).uuid(), extents, writable);
     return new ForwardingRangeChannel(channel.sizeBytes()) {
       @Override
@@ -125,7 +132,7 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
 
       @Override
       public void write(long position, ByteBuffer bytes) throws StorageException {
-        require(writable);
+        require(writable && isWholeSectors(position, bytes.remaining()));
         super.write(position, bytes);
       }
 
@@ -145,6 +152,10 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
         return call.apply(channel);
       }
     };
+  }
+
+  private static boolean isWholeSectors(long offset, long lengthBytes) {
+    return offset % UnitFormat.SECTOR_BYTES == 0 && lengthBytes % UnitFormat.SECTOR_BYTES == 0;
   }
 
   @Override
@@ -172,15 +183,40 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
   }
 
   private void check(Change change) throws StorageException {
-    require(
-        switch (change) {
-          case Change.SealCopy _, Change.CompleteCopy _, Change.Purge _ ->
-              own(change.subject()).isIncompleteCopy();
-          case Change.ExtendVolume(var copy, _, var fileSystem) ->
-              own(copy).isIncompleteCopy() && fileSystem == Change.FileSystemResize.LEAVE;
-          case Change.SetTags tags -> isResultOfComparison(tags);
-          default -> false;
-        });
+    switch (change) {
+      case Change.SealCopy _, Change.Purge _ -> require(own(change.subject()).isIncompleteCopy());
+      case Change.CompleteCopy _ -> checkCompletion(own(change.subject()));
+      case Change.ExtendVolume(var copy, _, var fileSystem) ->
+          require(own(copy).isIncompleteCopy() && fileSystem == Change.FileSystemResize.LEAVE);
+      case Change.SetTags tags -> require(isResultOfComparison(tags));
+      default -> throw denied();
+    }
+  }
+
+  /// A copy that was begun long ago must not become the first of a past period.
+  private void checkCompletion(Volume copy) throws StorageException {
+    require(copy.isIncompleteCopy());
+    var all = system.basicInventory();
+    var origin = SnapshotCopier.originOf(copy);
+    ReplicaTags.checkNotPromoted(origin, all);
+    var date = SnapshotCopier.takenAt(copy);
+    for (var other : copiesOf(origin, all)) {
+      if (!other.isIncompleteCopy() && !SnapshotCopier.takenAt(other).isBefore(date)) {
+        throw tooOld(SnapshotCopier.takenAt(other));
+      }
+    }
+  }
+
+  private static List<Volume> copiesOf(String origin, Inventory all) {
+    return all.volumes().stream()
+        .filter(one -> origin.equals(one.origin()) && !VolumeTags.isInTrash(one.tags()))
+        .toList();
+  }
+
+  private static StorageException tooOld(Instant newest) {
+    return new StorageException.Refused(
+        "the receiver has a copy of a later snapshot of this volume (%s), and accepts no older one; copy a new snapshot, and check the clock"
+            .formatted(newest));
   }
 
   /// Only the sender can compare a copy with its source. No policy deletes a diverged copy.
@@ -199,10 +235,7 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
     var origin = change.origin();
     require(UUID.matcher(origin).matches() && UUID.matcher(change.snapshot()).matches());
     require(all.volume(origin).isEmpty());
-    var ofVolume =
-        all.volumes().stream()
-            .filter(one -> origin.equals(one.origin()) && !VolumeTags.isInTrash(one.tags()))
-            .toList();
+    var ofVolume = copiesOf(origin, all);
     if (!ofVolume.stream().allMatch(this::isVisible)) {
       throw new StorageException.Denied(
           "the receiver has copies of this volume that do not belong to '%s'; allow the sender there again, with --adopt"
@@ -229,9 +262,7 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
       var dated = SnapshotCopier.takenAt(copy);
       var run = SnapshotTags.run(copy.tags());
       if (takenAt.isBefore(run == null ? dated : run.scheduledAt())) {
-        throw new StorageException.Refused(
-            "the receiver has a copy of a later snapshot of this volume (%s), and accepts no older one; copy a new snapshot, and check the clock"
-                .formatted(dated));
+        throw tooOld(dated);
       }
       date = date.isAfter(dated) ? date : dated.plusSeconds(1);
     }

@@ -75,7 +75,7 @@ class SharesInGuestIT {
 
       # The clients of both servers hold files, and yet the volume can be rolled back.
       exec 3<nfs/note 4<smb/note
-      lumeo volume umount vol0
+      await 'lumeo volume umount vol0'
       exportfs | tee exported; grep -q /srv exported; [ "$(grep -c docs exported)" = 0 ]
       [ ! -e "$docs.snapshots" ]
       lumeo snapshot rollback vol0@monday --yes

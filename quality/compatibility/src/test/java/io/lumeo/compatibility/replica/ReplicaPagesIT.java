@@ -31,6 +31,9 @@ public class ReplicaPagesIT {
       export HOME=$PWD/home PATH=$PWD/site/bin:$PATH
       ln -s "$PWD/site/authorized_keys" home/.ssh/
       cp site/sender.pub office.pub
+      # No hour begins during the test, so no hourly snapshot lacks the deleted file.
+      export TZ=UTC
+      [ "$(date +%%M)" -lt 30 ] || TZ=Asia/Kolkata
       """
           .formatted(RepositoryPaths.path(Path.of("quality/rig/ssh-site")));
 
