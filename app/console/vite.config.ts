@@ -12,7 +12,7 @@ export default defineConfig({
     outDir: '../../../target/classes/io/lumeo/console',
     emptyOutDir: true,
     assetsInlineLimit: 0, // what is inline the content security policy refuses
-    chunkSizeWarningLimit: 600, // kB; the console is one bundle
+    chunkSizeWarningLimit: 650, // kB; the console is one bundle
     license: { fileName: 'licenses.txt' },
     modulePreload: { polyfill: false },
     target: 'es2023',

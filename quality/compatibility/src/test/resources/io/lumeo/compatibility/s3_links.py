@@ -49,6 +49,8 @@ class Links(unittest.TestCase):
         self.assertEqual(403, status("DELETE", url))
         for changed in url + "&retention", url + "&versionId=1", url.replace("publication", "up"), url.replace("Expires=", "Expires=1"):
             self.assertEqual(403, status("GET", changed), changed)
+        two = link("get_object", Key="publication", ResponseContentLanguage="en", ResponseContentType="text")
+        self.assertEqual(403, status("GET", two.replace("&response-content-type=", "%26response-content-type%3D")))
         self.assertEqual(403, status("GET", link("get_object", -600, Key="publication")))
 
     def test_anyone_downloads_public_objects_and_nothing_else(self):

@@ -4,6 +4,7 @@ import static io.lumeo.cli.replica.SitesFixture.MIB;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.cli.replica.SitesFixture.Site;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
@@ -156,7 +157,7 @@ class RemotePoolCommandsTest {
                 "replica add docs %s --bandwidth 5M --keep-daily 30".formatted(nas.address())))
         .contains("now replicates");
     assertThat(office.ok("policy show docs")).contains("nas: nothing yet");
-    assertThat(office.ok("config show")).contains("bandwidth: 5M", "daily: 30");
+    assertThat(office.ok("config show")).contains("bandwidth: '5M'", "daily: 30");
     assertThat(office.ok("snapshot copy docs@monday nas")).contains("a full copy");
     assertThat(sites.skippedNanos).hasPositiveValue();
     assertThat(office.fails("replica add docs nas")).contains("already replicates");
@@ -214,7 +215,9 @@ class RemotePoolCommandsTest {
     nas.ok("replica promote docs");
     nas.writeRandom("docs", 0, MIB);
     var content = nas.read("docs");
-    office.ok("snapshot delete docs@monday --force --purge --yes");
+    var hold = "pool-" + nas.inventory().pools().getFirst().uuid().substring(0, 8);
+    office.ok("snapshot release docs@monday --by " + SnapshotCopyRun.holder(hold));
+    office.ok("snapshot delete docs@monday --now --yes");
     // As an interrupted failback leaves it.
     office.ok("volume rename docs docs-replaced-20200101T000000Z");
     office.ok("volume create docs 1M");
