@@ -547,7 +547,7 @@ export const en = {
     search: 'Search',
     path: 'Path',
     lastIn: 'Last in',
-    deletedBy: 'Deleted by',
+    goneAt: 'Gone at',
     kinds: { snapshot: 'Snapshot', copy: 'Copy', backup: 'Backup' },
     skipped: (reason: string): string => `Not searched: ${reason}`,
     notFound: (count: number): string => `No such file in ${count} ${count === 1 ? 'snapshot' : 'snapshots'}`,
@@ -558,7 +558,7 @@ export const en = {
     change: 'Change',
     changeKinds: { added: 'Added', changed: 'Changed', deleted: 'Deleted', renamed: 'Renamed' },
     noChanges: 'No file has changed',
-    truncated: (count: number): string => `Only ${count} files are shown. The command lumeo snapshot diff lists all of them.`,
+    truncated: (count: number): string => `Only ${count} files are shown. The command line lists all of them.`,
   },
 
   recovery: {
@@ -587,7 +587,7 @@ export const en = {
     failBack: 'Fail back',
     failBackAbout: 'Stop using both volumes first. The original gets the content of this volume, and a snapshot keeps what it had. This volume is kept under another name.',
     system: 'System of the original',
-    otherSystems: 'The server fails back only to the systems of its configuration. For another, run lumeo replica failback.',
+    otherSystems: 'The server fails back only to the systems of its configuration. For another, use the command line.',
   },
   migration: {
     move: 'Move',

@@ -543,7 +543,7 @@ export const zh: Messages = {
     search: '搜索',
     path: '路径',
     lastIn: '最后出现于',
-    deletedBy: '此前已删除',
+    goneAt: '此前已删除',
     kinds: { snapshot: '快照', copy: '副本', backup: '备份' },
     skipped: (reason) => `未搜索：${reason}`,
     notFound: (count) => `${count} 个快照中都没有此文件`,
@@ -554,7 +554,7 @@ export const zh: Messages = {
     change: '变化',
     changeKinds: { added: '新增', changed: '已修改', deleted: '已删除', renamed: '已重命名' },
     noChanges: '没有文件发生变化',
-    truncated: (count) => `只显示了 ${count} 个文件。命令 lumeo snapshot diff 可列出全部。`,
+    truncated: (count) => `只显示了 ${count} 个文件。命令行可列出全部。`,
   },
 
   recovery: {
@@ -583,7 +583,7 @@ export const zh: Messages = {
     failBack: '回切',
     failBackAbout: '请先停止使用这两个卷。原卷将获得此卷的内容，它原有的内容保存在快照中。此卷改名后保留。',
     system: '原卷所在的系统',
-    otherSystems: '服务器只会回切到配置中的系统。要回切到其他系统，请运行 lumeo replica failback。',
+    otherSystems: '服务器只会回切到配置中的系统。要回切到其他系统，请使用命令行。',
   },
   migration: {
     move: '迁移',

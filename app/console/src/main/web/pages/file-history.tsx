@@ -61,7 +61,7 @@ function Versions({ request }: { request: string }) {
     { key: 'size', title: t.size, show: ({ type, sizeBytes }) => type === 'file' && bytes(sizeBytes), by: ({ sizeBytes }) => sizeBytes, isNumber: true, isExtra: true },
     { key: 'modified', title: t.browser.modified, show: ({ modifiedAt }) => moment(modifiedAt, language), by: ({ modifiedAt }) => modifiedAt, isExtra: true },
     { key: 'last', title: t.fileHistory.lastIn, show: (version) => <LastPlace version={version} />, by: ({ last }) => last.takenAt },
-    { key: 'deleted', title: t.fileHistory.deletedBy, show: ({ deletedIn }) => deletedIn && moment(deletedIn.takenAt, language), isExtra: true },
+    { key: 'deleted', title: t.fileHistory.goneAt, show: ({ deletedIn }) => deletedIn && moment(deletedIn.takenAt, language), isExtra: true },
     { key: 'download', title: t.backups.actions, show: (version) => <Download version={version} /> },
   ];
   return (

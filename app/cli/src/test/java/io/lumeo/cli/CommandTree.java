@@ -58,7 +58,7 @@ final class CommandTree {
     commands.retainAll(having("--catalog"));
     commands.removeIf(command ->
         command.matches(
-            "(backup|lvm|plan|replica|system) .*|forecast|\\w+ copy|snapshot (diff|hold|release|restore|verify)"));
+            "(backup|lvm|plan|replica|system) .*|forecast|\\w+ copy|snapshot (diff|find|history|hold|release|restore|verify)"));
     return commands;
   }
 

@@ -45,7 +45,7 @@ public abstract class FileHistoryCommand implements Callable<Integer> {
           Column.text("LAST IN", version -> version.last().address()),
           Column.text("TAKEN", version -> time(version.last().takenAt())),
           Column.text(
-              "DELETED BY",
+              "GONE AT",
               version -> version.deletedIn() == null ? null : time(version.deletedIn().takenAt())));
 
   private final CliSession session;

@@ -242,6 +242,9 @@ final class VolumeCommands {
     } else if (client != null || credentials != null) {
       throw new StorageException.InvalidArgument(
           "--credentials needs --client, which cannot be combined with an image file");
+    } else if (Path.of("-").equals(file)) {
+      throw new StorageException.InvalidArgument(
+          "an image cannot be written to standard output; specify a file, or pipe the volume's NBD address with 'nbdcopy ADDRESS -'");
     } else if (file != null) {
       var image = new DiskImageService(session.context(options)).exportImage(address, file, format);
       var sizes =

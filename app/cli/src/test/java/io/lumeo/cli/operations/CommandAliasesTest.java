@@ -128,6 +128,7 @@ class CommandAliasesTest {
     assertThat(lumeo.ok("volume clone photos@latest try")).contains("a clone of 'tuesday'");
     assertThat(lumeo.ok("ls -a photos@latest")).hasLineCount(2).contains("photos@tuesday");
     lumeo.fails(15, "photos@tuesday is not currently exported", "volume export photos@latest");
+    lumeo.fails(2, "standard output", "volume export photos - --format raw");
     lumeo.fails(2, "will be rolled back to pool/tuesday", "snapshot rollback photos@latest");
     lumeo.fails(2, "tuesday will be permanently deleted", "rm --now photos@latest");
     for (var unasked :

@@ -66,7 +66,7 @@ public interface HostConnector {
   /// @param runtimeDirectory the directory for SSH control sockets
   static HostConnector real(Path runtimeDirectory) {
     return new HostConnector() {
-      /// Each connection has a process on the other machine, and one bandwidth limit.
+      // Each connection has a process on the other machine, and one bandwidth limit.
       private final Map<HostSettings.RemotePool, RemotePoolConnector> pools =
           new ConcurrentHashMap<>();
 

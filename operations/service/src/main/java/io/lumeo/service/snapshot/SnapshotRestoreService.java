@@ -39,7 +39,7 @@ public record SnapshotRestoreService(ServiceContext context) {
     return RemedyAction.SHOW_FILE_HISTORY
         .of(volume, path)
         .readOnly()
-        .withInstruction("list the snapshots and backups that have it with '{command}'");
+        .withInstruction("list the snapshots and backups that have it with: {command}");
   }
 
   /// Restores a snapshot to a new volume.
