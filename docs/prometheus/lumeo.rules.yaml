@@ -1295,6 +1295,15 @@ groups:
           summary: "The newest snapshots that policy {{ $labels.policy }} copied from {{ $labels.host }} to {{ $labels.target }} are {{ $value | humanizeDuration }} old"
           description: "The target has data only up to the last copied snapshot. If the host fails, all data written since then is lost."
           next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nIf no snapshots were created, fix the snapshot policy first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"
+      - alert: ReceivedCopyOld
+        expr: "time() - lumeo_received_up_to_timestamp_seconds >= 172800"
+        labels:
+          severity: warning
+          threshold: "172800"
+        annotations:
+          summary: "The newest copy of {{ $labels.vg }}/{{ $labels.lv }} that {{ $labels.sender }} has sent to {{ $labels.host }} is {{ $value | humanizeDuration }} old"
+          description: "The sender is down, cannot reach this machine, or no longer replicates the volume. If it fails, all data written since then is lost."
+          next_steps: "lumeo replica list --system '{{ $labels.host }}' # read-only\nCheck the sender's alerts. If it has deleted the volume, delete its copies."
       - alert: BackupFailed
         expr: "lumeo_backup_failed >= 1"
         for: "900s"
