@@ -121,8 +121,8 @@ other_users() {
   refused 'denied' "${nobody[@]}" cat m/private
   "${nobody[@]}" sh -ec 'mkdir m/open/own; echo mine >m/open/own/file'
   [ "$(stat -c %u m/open/own/file)" = 65534 ]
-  "$lumeo" cluster status --credentials admin -o json >status || [ $? = 14 ]
-  [ "$(df --output=size -B4096 m | tail -1)" -eq "$(jq '.usable.sizeBytes / 4096 | floor' status)" ]
+  "$lumeo" cluster status --credentials admin -o json >status.json || [ $? = 14 ]
+  [ "$(df --output=size -B4096 m | tail -1)" -eq "$(jq '.usable.sizeBytes / 4096 | floor' status.json)" ]
   [ "$(df --output=avail m | tail -1)" -gt 0 ]
   fusermount3 -u m
   wait "$server"
