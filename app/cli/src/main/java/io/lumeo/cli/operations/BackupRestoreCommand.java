@@ -3,6 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OperationResultRow;
+import io.lumeo.cli.PasswordOptions;
 import io.lumeo.cli.files.FileRestoreOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;

@@ -5,6 +5,7 @@ import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.PasswordOptions;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.service.backup.ScrubService;
@@ -76,8 +77,8 @@ final class PoolScrubCommand implements Callable<Integer> {
             mode(),
             readLimit == null ? null : readLimit.bytes(),
             repositories.stream().map(name -> access.repository(name, null)).toList(),
-            access.passwordFile,
-            access.passwordCommand);
+            access.file(),
+            access.command());
     var report =
         new ScrubService(context)
             .scrub(Objects.requireNonNullElse(address, new StorageAddress("", "")), spec);

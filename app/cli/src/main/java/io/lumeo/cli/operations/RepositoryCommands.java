@@ -3,6 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.PasswordOptions;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.backup.BackupService;

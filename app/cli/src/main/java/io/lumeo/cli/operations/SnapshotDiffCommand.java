@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.PasswordOptions;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -81,8 +82,7 @@ final class SnapshotDiffCommand implements Callable<Integer> {
           "specify the older snapshot first, without --since");
     }
     var diffs =
-        new SnapshotDiffService(
-            session.context(options), password.passwordFile, password.passwordCommand);
+        new SnapshotDiffService(session.context(options), password.file(), password.command());
     var printer = session.printer(options);
     if (blocks) {
       printer.list(full ? diffs.blocksOf(from, since) : diffs.blocks(from, to), RANGES);

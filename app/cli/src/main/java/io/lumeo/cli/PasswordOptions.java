@@ -1,6 +1,5 @@
-package io.lumeo.cli.operations;
+package io.lumeo.cli;
 
-import io.lumeo.cli.ByteSize;
 import io.lumeo.service.backup.RepositoryOptions;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +22,16 @@ public class PasswordOptions {
   /// Called by picocli.
   public PasswordOptions() {}
 
+  /// The value of `--password-file`.
+  public @Nullable Path file() {
+    return passwordFile;
+  }
+
+  /// The value of `--password-command`.
+  public @Nullable String command() {
+    return passwordCommand;
+  }
+
   /// The options that open a repository with this password.
   public RepositoryOptions repository(String address, @Nullable ByteSize uploadLimit) {
     return new RepositoryOptions(
@@ -34,13 +43,17 @@ public class PasswordOptions {
   }
 
   /// The options of commands that only read.
-  static final class ReadOptions extends PasswordOptions {
+  public static final class ReadOptions extends PasswordOptions {
     @Option(
         names = "--include-deleted",
         description = "Also read what was deleted or overwritten in a versioned bucket.")
     boolean includeDeleted;
 
-    RepositoryOptions repository(String address) {
+    /// Called by picocli.
+    public ReadOptions() {}
+
+    /// The options that open a repository for reading.
+    public RepositoryOptions repository(String address) {
       return new RepositoryOptions(address, passwordFile, passwordCommand, null, includeDeleted);
     }
   }
