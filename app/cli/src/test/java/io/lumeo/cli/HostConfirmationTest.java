@@ -97,6 +97,7 @@ class HostConfirmationTest {
     known.add("backup repository trust"); // likewise
     known.addAll(List.of("policy add", "policy set")); // they ask before backups can expire
     known.add("migration cancel"); // covered by MigrationCommandsTest
+    known.add("replica failback"); // covered by RemotePoolCommandsTest
     known.add("client gc"); // needs a cluster: covered by S3WebTrafficIT
     known.add("access-key revoke"); // needs a cluster: covered by S3ClientsIT
     known.add("cluster remove"); // needs a cluster: covered by ClusterCommandsTest

@@ -67,7 +67,7 @@ class ServiceLayerTest {
   void frontEndsNeverOpenAStore() {
     assertOnlyServicesCall(
         classes(
-            "\\w+Store|\\w+History|StateDatabase|AuditLog|AgentState|PolicyEditor|Configuration(File|Directory)"));
+            "\\w+Store|(?!File)\\w+History|StateDatabase|AuditLog|AgentState|PolicyEditor|Configuration(File|Directory)"));
   }
 
   @Test

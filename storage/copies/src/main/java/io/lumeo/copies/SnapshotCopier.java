@@ -396,11 +396,12 @@ public final class SnapshotCopier {
 
     private Optional<SnapshotCopyResult> verifyAndComplete(
         SnapshotCopyPreview proposal, String uuid) throws StorageException {
-      var copy = target.basicInventory().volume(uuid).orElseThrow(() -> notFound(target, uuid));
+      var present = target.basicInventory();
+      ReplicaTags.checkNotPromoted(originOf(proposal.snapshot()), present);
+      var copy = present.volume(uuid).orElseThrow(() -> notFound(target, uuid));
       var pair = new SnapshotCopyPair(proposal.snapshot(), copy);
       var fingerprint = verifier.fingerprint(pair).map(VolumeTags::fingerprint);
       if (verifier.matches(pair, proposal.base())) {
-        ReplicaTags.checkNotPromoted(originOf(proposal.snapshot()), target.basicInventory());
         applier.applyOrThrow(target, new Change.CompleteCopy(uuid));
         if (fingerprint.isPresent()) {
           applier.applyOrThrow(

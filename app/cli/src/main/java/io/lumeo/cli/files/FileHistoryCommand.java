@@ -146,7 +146,7 @@ public abstract class FileHistoryCommand implements Callable<Integer> {
             new FileHistoryService(context),
             new FileHistoryScope(
                 volume, since, onlyHere, also, password.repository("", null), keyFile));
-    history.skipped().forEach(reason -> context.warn("skipped " + reason));
+    history.skipped().forEach(reason -> session.console().warn("skipped " + reason));
     if (history.versions().isEmpty() && options.output().isHumanReadable()) {
       throw new StorageException.NotFound(
           "no such file in %s of %s; %s"

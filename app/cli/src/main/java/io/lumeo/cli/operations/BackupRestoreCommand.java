@@ -189,7 +189,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                 access.repository(repository),
                 destination(context, "--all", where),
                 new MachineRecoveryService.RecoveryOptions(
-                    cutoff(context), from, adopt, volumesOnly, salvage));
+                    cutoff(), from, adopt, volumesOnly, salvage));
     if (!options.output().isHumanReadable()) {
       var rows = report.results().stream().map(OperationResultRow::of).toList();
       session
@@ -231,11 +231,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
       Map<String, List<VolumeRange>> lost,
       List<String> nextSteps) {}
 
-  private Instant cutoff(LocalServiceContext context) throws StorageException {
+  private Instant cutoff() throws StorageException {
     try {
       return at == null
           ? Instant.MAX
-          : TimeExpression.end(at, context.now().atZone(ZoneId.systemDefault()));
+          : TimeExpression.end(
+              at, session.environment().time().instant().atZone(ZoneId.systemDefault()));
     } catch (StorageException.NotFound _) {
       throw new StorageException.InvalidArgument(
           "invalid time '%s'; write tuesday, 2026-12-24, 2026-12-24T18:00 or 2026-12-24T17:00:00Z"

@@ -151,7 +151,6 @@ final class VolumeMountCommand implements Callable<Integer> {
       throw new StorageException.InvalidArgument(
           "--partition mounts read-only until Ctrl-C; omit --fs, --suid, --dev, --options and --persistent");
     }
-    context.requireNoDryRun("--partition");
     var ready =
         "%s is mounted at %s; press Ctrl-C to unmount it\n".formatted(address.address, mountPoint);
     new FileBrowserService(context, address.keyFile)

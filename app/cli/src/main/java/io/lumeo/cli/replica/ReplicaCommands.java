@@ -223,7 +223,7 @@ public final class ReplicaCommands {
       new CopyTargetService(context).limitBandwidth(volume, target, bandwidth);
     }
     var destination =
-        SnapshotCopyDestination.parse(target, RemedyAction.FAIL_BACK.of(volume), context.locator());
+        SnapshotCopyDestination.parseOrDefault(target, RemedyAction.FAIL_BACK.of(volume), context);
     return session.print(options, new FailbackService(context).failBack(volume, destination));
   }
 

@@ -140,6 +140,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   ///   no such file system
   public void mount(StorageAddress snapshot, int partition, Path mountPoint, Runnable onReady)
       throws IOException {
+    context.requireNoDryRun("mounting a partition");
     context.requester().stop().arm();
     withImage(
         new FileSource.InSnapshot(snapshot),

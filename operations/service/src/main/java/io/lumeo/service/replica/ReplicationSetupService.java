@@ -109,7 +109,7 @@ public record ReplicationSetupService(LocalServiceContext context) {
     var directory = StorageAddress.directoryOf(system).map(it -> it.toAbsolutePath().normalize());
     var location =
         directory.isPresent()
-            ? new HostSettings.LumeoPool(directory.get())
+            ? HostSettings.ofDirectory(system, directory.get()).location()
             : context.locator().locate(system).configured().setup().settings().location();
     var name =
         Optional.ofNullable(spec.name())
