@@ -1301,7 +1301,7 @@ groups:
           severity: warning
           threshold: "172800"
         annotations:
-          summary: "The newest copy of {{ $labels.vg }}/{{ $labels.lv }} that {{ $labels.sender }} has sent to {{ $labels.host }} is {{ $value | humanizeDuration }} old"
+          summary: "The newest copy of {{ $labels.replica }} that {{ $labels.sender }} has sent to {{ $labels.host }} is {{ $value | humanizeDuration }} old"
           description: "The sender is down, cannot reach this machine, or no longer replicates the volume. If it fails, all data written since then is lost."
           next_steps: "lumeo replica list --system '{{ $labels.host }}' # read-only\nCheck the sender's alerts. If it has deleted the volume, delete its copies."
       - alert: BackupFailed

@@ -252,7 +252,7 @@ export const problemsZh: Record<string, string> = {
   'copy-failed.meaning': '如果主机损毁，比最近一次副本更新的内容都会丢失。复制至少每小时重试一次，并从中断处继续。',
   'copy-old.title': '{host} 上策略 {policy} 的快照在 {target} 上的最新副本已是 {value}之前的',
   'copy-old.meaning': '如果那台主机损毁，此后写入的内容都会丢失。',
-  'received-copy-old.title': '{sender} 发送到 {host} 的 {volume} 的最新副本已是 {value}之前的',
+  'received-copy-old.title': '{sender} 发送到 {host} 的 {replica} 的最新副本已是 {value}之前的',
   'received-copy-old.meaning': '发送方已停机、无法连接本机，或不再复制该卷。如果它损毁，此后写入的内容都会丢失。',
   'backup-failed.title': '{host} 上策略 {policy} 到 {target} 的备份失败',
   'backup-failed.meaning': '备份、校验、清理或演练无法运行。至少每小时重试一次，快照在备份完成前会被保留。',

@@ -33,7 +33,8 @@ record SenderMetrics(SortedMap<String, String> labels, Instant upTo, Duration ma
         var sender = replica.sender().flatMap(configuration::sender).orElse(null);
         if (sender != null && replica.promoted().isEmpty()) {
           var labels =
-              Map.of("host", inventory.system(), "sender", sender.name(), "volume", replica.name());
+              Map.of(
+                  "host", inventory.system(), "sender", sender.name(), "replica", replica.name());
           all.add(new SenderMetrics(new TreeMap<>(labels), upTo(replica), sender.maximumAge()));
         }
       }

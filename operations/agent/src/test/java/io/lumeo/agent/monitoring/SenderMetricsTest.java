@@ -69,7 +69,7 @@ class SenderMetricsTest {
   }
 
   private static TreeMap<String, String> labels(String volume) {
-    return new TreeMap<>(Map.of("host", "host", "sender", "office", "volume", volume));
+    return new TreeMap<>(Map.of("host", "host", "sender", "office", "replica", volume));
   }
 
   private String begin(String sender, String volume, String name, Instant takenAt)

@@ -137,7 +137,8 @@ public enum Metric {
       "host policy target",
       "1 as long as a snapshot of the policy cannot be copied to the target."),
   RECEIVED_UP_TO_TIMESTAMP_SECONDS(
-      "host sender volume", "Time of the newest snapshot of the volume that the sender has added."),
+      "host sender replica",
+      "Time of the newest snapshot of the volume that the sender has added."),
   BACKED_UP_TO_TIMESTAMP_SECONDS(
       "host policy target",
       "The oldest of the last good backups of the policy's volumes; a volume without one counts from when it was first due."),
