@@ -73,9 +73,9 @@ public sealed interface PoolRequest {
   /// Makes the writes durable, and closes the channel.
   record CloseRanges(int channel) implements OnChannel {}
 
-  /// @param exists whether the directory has a pool
+  /// Whether the directory has a pool.
   record PoolStatus(boolean exists) {}
 
-  /// @param freedBytes by the key of each set
+  /// The space that each set would free, by its key.
   record SetSizes(Map<String, Long> freedBytes) {}
 }
