@@ -1,5 +1,6 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
@@ -142,7 +143,8 @@ public final class SnapshotReplicator {
     return "policy:" + copies;
   }
 
-  /// Removes partial copies on this host that will never be completed.
+  /// Removes partial copies on this host that will never be completed. A sender completes or
+  /// removes its own.
   private void removeAbandonedCopies(Configuration rules, Inventory here) throws IOException {
     var ids = rules.policyIds();
     var names = rules.hosts().stream().map(HostSettings::name).toList();
@@ -150,6 +152,7 @@ public final class SnapshotReplicator {
       var run = SnapshotTags.run(copy.tags());
       if (run != null
           && VolumeTags.isIncompleteCopy(copy.tags())
+          && ReplicaTags.senderIn(copy.tags()).flatMap(rules::sender).isEmpty()
           && !(ids.contains(run.policy())
               && names.stream().anyMatch(name -> SnapshotTags.isFrom(name, copy.tags())))) {
         remove(context.host(), run.policy(), copy, "will never be completed");
