@@ -1,6 +1,5 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
@@ -27,6 +26,7 @@ import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;

@@ -22,7 +22,7 @@ final class CloseableStack implements Closeable {
   public void close() throws IOException {
     var next = resources.poll();
     if (next != null) {
-      try (Closeable _ = this::close) {
+      try (var _ = this) {
         next.close();
       }
     }

@@ -117,7 +117,7 @@ record KernelNfsServer(Path exports) implements ShareServer {
     };
   }
 
-  /// `exportfs` fails for an export that it does not have, so its table decides.
+  /// The command fails for an export that the server does not have, so its table decides.
   private static void unexport(Export export) throws IOException {
     try {
       if (ShareTools.isInstalled("exportfs")) {

@@ -106,7 +106,7 @@ final class VersionSourceFinder implements Closeable {
   public void close() throws IOException {
     var next = opened.poll();
     if (next != null) {
-      try (Closeable _ = this::close) {
+      try (var _ = this) {
         next.close();
       }
     }

@@ -279,9 +279,11 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
     var run = new PolicyRunKey(SenderSettings.policyId(sender), takenAt);
     var tags = SnapshotTags.of(run, change.origin(), new TreeSet<>());
     tags.addAll(VolumeTags.withInherited(Set.of(), change.tags()));
-    Stream.of(VolumeTags.CRASH_CONSISTENT, VolumeTags.FREEZE_FAILED)
-        .filter(change.tags()::contains)
-        .forEach(tags::add);
+    for (var tag : List.of(VolumeTags.CRASH_CONSISTENT, VolumeTags.FREEZE_FAILED)) {
+      if (change.tags().contains(tag)) {
+        tags.add(tag);
+      }
+    }
     var volume = VolumeTags.copiedVolumeIn(change.tags()).orElse(change.origin());
     tags.add(VolumeTags.copiedFrom(sender, sender + "/" + volume));
     tags.add(ReplicaTags.received(sender));

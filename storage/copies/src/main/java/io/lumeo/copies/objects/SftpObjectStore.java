@@ -212,8 +212,10 @@ final class SftpObjectStore implements ObjectStore {
     try (var file = new RemoteFile(sftp, path, handle)) {
       var in = limiter.limit(new ByteArrayInputStream(content));
       var out = file.new RemoteFileOutputStream(0, PIPELINED_REQUESTS);
-      for (byte[] piece; (piece = in.readNBytes(REQUEST_BYTES)).length > 0; ) {
+      var piece = in.readNBytes(REQUEST_BYTES);
+      while (piece.length > 0) {
         out.write(piece, 0, piece.length);
+        piece = in.readNBytes(REQUEST_BYTES);
       }
       out.flush();
       if (sftp.supportsServerExtension("fsync", "openssh.com")) {
