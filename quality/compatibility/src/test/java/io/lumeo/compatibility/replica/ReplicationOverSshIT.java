@@ -110,9 +110,9 @@ class ReplicationOverSshIT {
     var target = allowOffice();
     lumeo(office).run("replica", "add", "docs", target, "--name", "nas").expectSuccess();
 
-    try (var receiver = LumeoUpProcess.in(pool(nas), lumeo(nas));
+    try (var _ = LumeoUpProcess.in(pool(nas), lumeo(nas));
         var _ = LumeoUpProcess.in(pool(office), lumeo(office))) {
-      receiver.awaitLogged("copy.complete");
+      sshd.await(() -> lumeo(nas).run("audit", "list").stdout().contains("copy.complete"));
       assertThat(lumeo(office).run("snapshot", "delete", "nas:docs@latest", "--yes").exit())
           .isNotZero();
       assertThat(lumeo(nas).run("audit", "list").stdout()).contains("sender office over SSH");
