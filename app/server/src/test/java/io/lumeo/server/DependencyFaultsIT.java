@@ -38,6 +38,9 @@ class DependencyFaultsIT {
           "RemoteLvm.destination",
           "HostShell.destination",
           "MigrationSettings.address",
+          // OTHER_SYSTEM on another machine; ReplicationOverSshIT breaks its link and its server.
+          "RemotePool.destination",
+          "RemotePool.directory",
           // Only one run of a policy uses these, and reports its own failure.
           "CommandHook.command",
           "SnapshotVerificationSettings.manifest",
