@@ -408,7 +408,7 @@ public final class PoolStorageSystem
       }
       var found = new ArrayList<VolumeRange>();
       pool.volumes()
-          .inherited(
+          .unmodified(
               volume.name(),
               (offset, lengthBytes, _) -> {
                 found.add(new VolumeRange(offset, lengthBytes));

@@ -57,15 +57,15 @@ final class SnapshotDeltaScanner {
     emit();
   }
 
-  /// Visits the mappings that are older than the snapshot itself.
-  void scanInherited() throws IOException {
+  /// Visits the mappings that are older than a time on the snapshot clock.
+  void scanOlderThan(int time) throws IOException {
     metadata.forEachDifference(
         null,
         snapshot,
         runEnd / blockBytes,
         Math.ceilDiv(end, blockBytes),
         (block, _, mapping) ->
-            BlockMapping.time(mapping) >= snapshot.creationTime
+            BlockMapping.time(mapping) >= time
                 || add(block, block + 1, ExtentState.DATA));
     emit();
   }

@@ -814,11 +814,10 @@ public final class ThinDevice implements BlockDevice {
     new SnapshotDeltaScanner(pool, state, begin, visitor).scan(since == null ? null : since.state);
   }
 
-  /// Visits the ranges that this device still maps as it did when it was created; see
-  /// [io.lumeo.thin.volume.ThinVolumeManager#inherited].
-  public void inherited(ExtentVisitor visitor) throws IOException {
+  /// Visits the ranges whose mappings are older than a time on the snapshot clock.
+  public void mappedBefore(int time, ExtentVisitor visitor) throws IOException {
     requireOpen();
-    new SnapshotDeltaScanner(pool, state, 0, visitor).scanInherited();
+    new SnapshotDeltaScanner(pool, state, 0, visitor).scanOlderThan(time);
   }
 
   // Helpers

@@ -926,6 +926,13 @@ public final class ThinPool implements Closeable {
     return underMetadataLock(now -> now.device(id).details());
   }
 
+  /// Returns the time before which the kernel takes a device's committed mappings for shared.
+  ///
+  /// @throws IOException like [#details]
+  public int storedSnapshotTime(ThinDeviceId id) throws IOException {
+    return underMetadataLock(now -> now.device(id).storedDetails().snapshotTime());
+  }
+
   /// Returns the highest mapped virtual block of a device, or -1 if none is mapped.
   ///
   /// @throws StorageException.NotFound if the device does not exist

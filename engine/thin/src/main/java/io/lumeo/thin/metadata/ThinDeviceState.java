@@ -106,7 +106,8 @@ public final class ThinDeviceState {
     return new ThinDeviceDetails(id, mappedBlocks, transactionId, creationTime, snapshotTime);
   }
 
-  ThinDeviceDetails storedDetails() {
+  /// The details as a commit stores them.
+  public ThinDeviceDetails storedDetails() {
     return new ThinDeviceDetails(
         id, mappedBlocks, transactionId, creationTime, Math.max(snapshotTime, guardTime));
   }

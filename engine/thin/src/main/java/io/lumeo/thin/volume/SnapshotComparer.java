@@ -42,9 +42,9 @@ final class SnapshotComparer {
     return registry.withExternalOrigin(snapshot.id(), (volume, _) -> volume).originDigest();
   }
 
-  void inherited(String snapshot, ExtentVisitor visitor) throws IOException {
+  void unmodified(String snapshot, ExtentVisitor visitor) throws IOException {
     try (var device = registry.open(requireSnapshot(snapshot).id())) {
-      device.inherited(visitor);
+      device.mappedBefore(registry.settledTime(device.id()), visitor);
     }
   }
 

@@ -731,7 +731,7 @@ public final class ThinVolumeManager implements Closeable {
       deleter.requireDeletable(volume);
       pool.commit();
       pool.checksums().settle();
-      return registry.update(volume, ThinVolume::asSnapshot);
+      return registry.freeze(volume);
     }
   }
 
@@ -937,13 +937,13 @@ public final class ThinVolumeManager implements Closeable {
     comparer.changes(snapshot, since, begin, visitor);
   }
 
-  /// Visits, in ascending order, the ranges that a snapshot still maps as it did when its thin
-  /// device was created. Lumeo never changes a snapshot, but the kernel can write to one, which
-  /// renews the mapping's time, and a repair can drop mappings.
+  /// Visits, in ascending order, the ranges that a snapshot still maps as it did when it was
+  /// taken or [frozen][#freeze]. Lumeo never changes a snapshot, but the kernel can write to one,
+  /// which renews the mapping's time, and a repair can drop mappings.
   ///
   /// @throws StorageException.InvalidArgument if it is not a snapshot
-  public void inherited(String snapshot, ExtentVisitor visitor) throws IOException {
-    comparer.inherited(snapshot, visitor);
+  public void unmodified(String snapshot, ExtentVisitor visitor) throws IOException {
+    comparer.unmodified(snapshot, visitor);
   }
 
   /// Unmaps data blocks that contain only zeroes. Returns the bytes unmapped.

@@ -122,8 +122,20 @@ public final class VolumeCatalog implements Closeable {
   /// @param creationTime the device's creation time on the snapshot clock, which detects reuse of
   ///   its id outside Lumeo
   /// @param originId the id of the device it was created from, even if since deleted, or null
+  /// @param settledTime no program overwrites a block whose mapping is older than this time on the
+  ///   snapshot clock: the creation time, or that of its conversion to a snapshot
   public record Entry(
-      ThinVolume volume, long transactionId, int creationTime, @Nullable ThinDeviceId originId) {
+      ThinVolume volume,
+      long transactionId,
+      int creationTime,
+      @Nullable ThinDeviceId originId,
+      int settledTime) {
+    /// The entry of a device that has not been converted to a snapshot.
+    public Entry(
+        ThinVolume volume, long transactionId, int creationTime, @Nullable ThinDeviceId originId) {
+      this(volume, transactionId, creationTime, originId, creationTime);
+    }
+
     /// Returns whether this device was created from `origin`, and not from an older device with the
     /// same name or id. Every snapshot advances the clock, so its creation time is later than its
     /// origin's.
@@ -138,7 +150,11 @@ public final class VolumeCatalog implements Closeable {
     }
 
     Entry withVolume(ThinVolume changed) {
-      return new Entry(changed, transactionId, creationTime, originId);
+      return new Entry(changed, transactionId, creationTime, originId, settledTime);
+    }
+
+    Entry withSettledTime(int time) {
+      return new Entry(volume, transactionId, creationTime, originId, time);
     }
   }
 
@@ -428,7 +444,7 @@ public final class VolumeCatalog implements Closeable {
       var found = LegacyHolderTags.in(entry.volume.tags());
       if (!found.isEmpty()) {
         var volume = entry.volume.withTags(LegacyHolderTags.retain(entry.volume.tags(), List.of()));
-        putInMemory(new Entry(volume, entry.transactionId, entry.creationTime, entry.originId));
+        putInMemory(entry.withVolume(volume));
         holders.putIfAbsent(volume.id(), new VolumeHolders(0, found));
         needsRewrite = true;
       }
@@ -629,12 +645,7 @@ public final class VolumeCatalog implements Closeable {
         fresh = LostRange.subtract(fresh, known.begin(), known.end());
       }
       var all = Stream.concat(entry.volume.lostRanges().stream(), fresh.stream()).toList();
-      var damaged =
-          new Entry(
-              entry.volume.withLostRanges(all),
-              entry.transactionId,
-              entry.creationTime,
-              entry.originId);
+      var damaged = entry.withVolume(entry.volume.withLostRanges(all));
       var rollback = rollbacks.get(id);
       if (rollback == null) {
         put(List.of(damaged));
@@ -1003,6 +1014,9 @@ public final class VolumeCatalog implements Closeable {
     fields.put("kind", volume.kind().name());
     fields.put("transaction", Long.toString(entry.transactionId()));
     fields.put("time", Integer.toString(entry.creationTime()));
+    if (entry.settledTime() != entry.creationTime()) {
+      fields.put("settled", Integer.toString(entry.settledTime()));
+    }
     putIfPresent(fields, "origin", volume.origin());
     putIfPresent(fields, "origin-id", entry.originId());
     putIfPresent(fields, "created", volume.createdAt());
@@ -1050,7 +1064,8 @@ public final class VolumeCatalog implements Closeable {
         volume,
         Long.parseLong(required(fields, "transaction")),
         Integer.parseInt(required(fields, "time")),
-        originId == null ? null : new ThinDeviceId(Integer.parseInt(originId)));
+        originId == null ? null : new ThinDeviceId(Integer.parseInt(originId)),
+        Integer.parseInt(fields.getOrDefault("settled", required(fields, "time"))));
   }
 
   private static List<LostRange> lostRanges(@Nullable String joined) {

@@ -391,10 +391,27 @@ public final class VolumeRegistry implements Closeable {
     return after;
   }
 
-  /// Creates an entry that keeps the recorded origin id.
+  /// Converts a volume to a snapshot. Its mappings must be committed.
+  ThinVolume freeze(ThinVolume volume) throws IOException {
+    var frozen = volume.asSnapshot();
+    catalog.put(List.of(entry(frozen).withSettledTime(pool.storedSnapshotTime(volume.id()))));
+    return frozen;
+  }
+
+  /// See [VolumeCatalog.Entry#settledTime].
+  int settledTime(ThinDeviceId id) throws IOException {
+    try (var _ = lockForQuery()) {
+      return entry(requireVolume(id)).settledTime();
+    }
+  }
+
+  /// Creates an entry that keeps the recorded origin id and settled time.
   VolumeCatalog.Entry entry(ThinVolume volume) throws IOException {
     var known = catalog.entry(volume.id());
-    return entry(volume, known == null ? null : known.originId());
+    var entry = entry(volume, known == null ? null : known.originId());
+    return known != null && matchesDevice(known, pool.details(volume.id()))
+        ? entry.withSettledTime(known.settledTime())
+        : entry;
   }
 
   VolumeCatalog.Entry entry(ThinVolume volume, @Nullable ThinDeviceId originId) throws IOException {

@@ -503,6 +503,20 @@ class ThinVolumeManagerTest {
     assertThat(byteAt("c", 0)).isEqualTo(2);
   }
 
+  @Test
+  void allBlocksOfAFrozenVolumeCountAsUnmodified() throws IOException {
+    var id = volume("v", MIB).id();
+    write("v", BLOCK, 2 * BLOCK, 1);
+    volumes.freeze(id);
+    volumes.rename("v", "w");
+    volumes.createClone("c", "w", Set.of());
+    reopen();
+
+    var found = new ArrayList<Long>();
+    volumes.unmodified("w", (offset, length, _) -> found.addAll(List.of(offset, length)));
+    assertThat(found).containsExactly(BLOCK, 2 * BLOCK);
+  }
+
   // Snapshots, clones, lineage
 
   @Test

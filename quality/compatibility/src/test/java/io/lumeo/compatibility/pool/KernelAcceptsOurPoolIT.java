@@ -192,6 +192,33 @@ class KernelAcceptsOurPoolIT {
   }
 
   @Test
+  void aWriteOfTheKernelToAFrozenVolumeShowsInItsMappings() throws IOException {
+    var files = PoolFiles.in(directory);
+    var format = new ThinVolumeManager.FormatOptions(BLOCK, 64 * MIB, 8 * MIB, PoolOptions.DEFAULT);
+    ThinDeviceId id;
+    try (var volumes = ThinVolumeManager.create(files, format)) {
+      id = volumes.createVolume("copy", MIB, Set.of(), null, null).id();
+      try (var device = volumes.open("copy")) {
+        device.write(0, MemorySegment.ofArray(new byte[(int) MIB]).fill((byte) 1));
+      }
+      volumes.freeze(id);
+    }
+
+    try (var kernel = KernelPool.activate(files.metadata(), files.data(), BLOCK)) {
+      kernel.open(id.value(), MIB);
+      var command = "dd if=/dev/zero of=/dev/mapper/v%d bs=4k count=1 conv=fsync";
+      kernel.guest().shell(command.formatted(id.value())).expectSuccess();
+      kernel.close(id.value());
+    }
+
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      var found = new ArrayList<Long>();
+      volumes.unmodified("copy", (offset, length, _) -> found.addAll(List.of(offset, length)));
+      assertThat(found).containsExactly(BLOCK, MIB - BLOCK);
+    }
+  }
+
+  @Test
   void kernelStatusMatchesLumeo() throws IOException {
     var metadata = directory.resolve("pool.meta");
     var data = directory.resolve("pool.data");
