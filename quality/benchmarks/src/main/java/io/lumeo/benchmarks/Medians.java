@@ -17,9 +17,9 @@ public final class Medians {
   }
 
   /// Returns the median ratio of interleaved measurements.
-  public static double ofRatios(List<Double> ours, List<Double> theirs) {
-    var ratios = new Double[ours.size()];
-    Arrays.setAll(ratios, i -> ours.get(i) / theirs.get(i));
+  public static double ofRatios(List<Double> dividends, List<Double> divisors) {
+    var ratios = new Double[dividends.size()];
+    Arrays.setAll(ratios, i -> dividends.get(i) / divisors.get(i));
     return median(List.of(ratios));
   }
 }

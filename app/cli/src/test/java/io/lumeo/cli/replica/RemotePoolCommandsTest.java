@@ -4,6 +4,7 @@ import static io.lumeo.cli.replica.SitesFixture.MIB;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.cli.replica.SitesFixture.Site;
 import io.lumeo.storage.naming.VolumeTags;
@@ -186,6 +187,8 @@ class RemotePoolCommandsTest {
     assertThat(sites.traffic.bytes).hasValueBetween(MIB, MIB + OVERHEAD_BYTES);
     assertThat(office.find("docs").uuid()).isEqualTo(uuid);
     assertThat(Arrays.mismatch(office.read("docs"), content)).isEqualTo(-1);
+    assertThat(report).contains("1 MiB transferred");
+    assertThat(nas.fails(failBack + " --yes")).contains("failed back already");
     var safety = report.replaceAll("(?s).*in snapshot '([^']+)'.*", "$1");
     assertThat(Arrays.mismatch(office.read("docs@" + safety), neverReplicated)).isEqualTo(-1);
     assertThat(office.inventory().volumes())
@@ -195,6 +198,19 @@ class RemotePoolCommandsTest {
     assertThat(push("friday")).contains("1 MiB transferred, incremental from monday");
     assertCopied("docs@friday");
     assertThat(nas.ok("replica list -o json")).contains("\"copies\" : 2", "\"promoted\" : null");
+  }
+
+  @Test
+  void anInterruptedFailbackIsRepeatedUnderItsFirstName() throws IOException {
+    push("monday");
+    nas.ok("replica promote docs");
+    nas.tag("docs", ReplicaTags.formerName("docs"));
+    nas.ok("volume rename docs fenced");
+    var rebuilt = sites.site("rebuilt");
+
+    nas.ok("replica failback docs %s --yes".formatted(rebuilt.address()));
+
+    assertThat(Arrays.mismatch(rebuilt.read("docs"), office.read("docs"))).isEqualTo(-1);
   }
 
   @Test
@@ -219,6 +235,7 @@ class RemotePoolCommandsTest {
     office.ok("snapshot release docs@monday --by " + SnapshotCopyRun.holder(hold));
     office.ok("snapshot delete docs@monday --now --yes");
     // As an interrupted failback leaves it.
+    office.tag("docs", ReplicaTags.formerName("docs"));
     office.ok("volume rename docs docs-replaced-20200101T000000Z");
     office.ok("volume create docs 1M");
 

@@ -2,6 +2,9 @@ package io.lumeo.cli.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.plan.Change;
+import java.util.TreeSet;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
@@ -170,6 +173,13 @@ final class SitesFixture implements AutoCloseable {
     Volume find(String path) throws IOException {
       var handle = context().open("");
       return handle.resolverFactory().apply(inventory()).volumeOrSnapshot(path);
+    }
+
+    void tag(String volume, String tag) throws IOException {
+      var system = context().open("").host().system();
+      var change =
+          new Change.SetTags(find(volume).uuid(), new TreeSet<>(List.of(tag)), new TreeSet<>());
+      system.apply(system.plan(change), ProgressMonitor.none());
     }
 
     byte[] read(String path) throws IOException {

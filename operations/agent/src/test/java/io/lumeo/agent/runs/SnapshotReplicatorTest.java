@@ -3,6 +3,7 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.RecurringHostJob;
@@ -521,6 +522,26 @@ class SnapshotReplicatorTest {
     assertThat(RetentionRun.orphanedSnapshots(backup.contents(), configuration.policyIds()))
         .containsOnlyKeys(ID);
     assertThat(fixture.problems().all()).isEmpty();
+  }
+
+  @Test
+  void aSendersPartialCopyStaysUntilTheSenderIsRevoked() throws Exception {
+    protect();
+    cutInTheMiddle();
+    var own = half().getFirst();
+    var tags = new TreeSet<>(List.of(ReplicaTags.received("office")));
+    tags.addAll(VolumeTags.withoutReserved(own.tags()));
+    var begin =
+        new Change.BeginCopy(own.pool(), "sent", GIB, null, "s", "v", fixture.time.instant(), tags);
+    backup.apply(backup.plan(begin), ProgressMonitor.none());
+
+    configure("senders:\n  - {name: office}\n");
+    copyingOfBackup.round();
+    assertThat(half()).singleElement().matches(copy -> copy.tags().containsAll(tags));
+
+    configure("");
+    copyingOfBackup.round();
+    assertThat(half()).isEmpty();
   }
 
   @Test

@@ -16,7 +16,7 @@ public record SnapshotCopyReport(
   /// The location of a new copy.
   ///
   /// @param sourcePool the source's pool as a target argument, for copying back
-  public record CopyLocation(StorageAddress address, String sourcePool) {}
+  public record CopyLocation(StorageAddress address, String sourcePool, long transferredBytes) {}
 
   static SnapshotCopyReport of(
       ResolvedSnapshot found, List<OperationResult> results, @Nullable CopyLocation copy) {

@@ -115,7 +115,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             found,
             results,
             new SnapshotCopyReport.CopyLocation(
-                new StorageAddress(target.host().name(), path), sourcePool(source)));
+                new StorageAddress(target.host().name(), path),
+ sourcePool(source), copied.transferredBytes()));
       } catch (StorageException failure) {
         warnIfTaken(found, source);
         throw failure;

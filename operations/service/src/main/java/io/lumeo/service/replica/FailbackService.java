@@ -1,5 +1,7 @@
 package io.lumeo.service.replica;
 
+import io.lumeo.common.text.HumanFormat;
+import java.util.Comparator;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
@@ -25,7 +27,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Returns the content of a promoted volume to its original.
@@ -36,15 +37,14 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// The original keeps its UUID, and so its policies, shares and replicas. Neither side loses data:
-/// the original gets a safety snapshot, and the promoted volume stays under another name. So an
-/// interrupted failback is simply repeated.
+/// the original gets a safety snapshot, and the promoted volume stays under another name. Tags
+/// record the names from before, so an interrupted failback is simply repeated.
 ///
 /// @param running the failbacks and [copies][SnapshotCopyService] in progress, shared by the
 ///   requests of a process and thread-safe
 public record FailbackService(ServiceContext context, Set<String> running) {
   private static final String FENCE_SUFFIX = "-failed-back";
   private static final String REPLACED_SUFFIX = "-replaced";
-  private static final String TIME = "-\\d{8}T\\d{6}Z(\\.\\d+)?$";
 
   /// For a process that runs one request.
   public FailbackService(ServiceContext context) {
@@ -57,15 +57,9 @@ public record FailbackService(ServiceContext context, Set<String> running) {
   /// @throws StorageException.Busy if either volume is in use
   public List<OperationResult> failBack(StorageAddress address, SnapshotCopyDestination destination)
       throws IOException {
-    var promoted = ResolvedSnapshot.find(context, VolumeLookup.volume(address));
+    var promoted = find(address);
     var original =
-        ReplicaTags.originalIn(promoted.snapshot().tags())
-            .orElseThrow(() ->
-                new StorageException.Refused(
-                    "%s is not a promoted replica".formatted(promoted.name()),
-                    RemedyAction.START_MIGRATION
-                        .of(promoted.name())
-                        .withInstruction("move it with '{command}'")));
+        ReplicaTags.originalIn(promoted.snapshot().tags()).orElseThrow(() -> notPromoted(promoted));
     var failback =
         new Failback(context, running, address.system(), promoted, original, destination);
     if (context.dryRun()) {
@@ -83,6 +77,36 @@ public record FailbackService(ServiceContext context, Set<String> running) {
       context.refresh(promoted.host().name());
       context.refresh(destination.system());
     }
+  }
+
+  /// Finds a volume by its name, or by the one that it had before a failback.
+  private ResolvedSnapshot find(StorageAddress address) throws IOException {
+    try {
+      return ResolvedSnapshot.find(context, VolumeLookup.volume(address));
+    } catch (StorageException.NotFound missing) {
+      var tag = ReplicaTags.formerName(address.path().replaceFirst(".*/", ""));
+      var fenced =
+          context.open(address.system()).host().system().basicInventory().volumes().stream()
+              .filter(volume -> volume.tags().contains(tag) && !VolumeTags.isInTrash(volume.tags()))
+              .max(Comparator.comparing(it -> ReplicaTags.originalIn(it.tags()).isPresent()))
+              .orElseThrow(() -> missing);
+      return ResolvedSnapshot.find(
+          context, VolumeLookup.volume(new StorageAddress(address.system(), fenced.uuid())));
+    }
+  }
+
+  private static StorageException notPromoted(ResolvedSnapshot found) {
+    return ReplicaTags.formerNameIn(found.snapshot().tags())
+        .map(name ->
+            new StorageException.Refused(
+                "'%s' has been failed back already, and is kept as %s"
+                    .formatted(name, found.name())))
+        .orElseGet(() ->
+            new StorageException.Refused(
+                "%s is not a promoted replica".formatted(found.name()),
+                RemedyAction.START_MIGRATION
+                    .of(found.name())
+                    .withInstruction("move it with '{command}'")));
   }
 
   /// @param system that of the promoted volume, as an address names it
@@ -118,6 +142,7 @@ public record FailbackService(ServiceContext context, Set<String> running) {
       var source = steps(system);
       var fenced = suffixed(promoted.inventory(), volume, name() + FENCE_SUFFIX);
       var results = new ArrayList<OperationResult>();
+      source.apply(tag(volume, ReplicaTags.formerName(name())));
       source.apply(new Change.Rename(volume.uuid(), fenced));
       try {
         requireUnused();
@@ -128,11 +153,7 @@ public record FailbackService(ServiceContext context, Set<String> running) {
         unfenceAfter(source, failure);
         throw failure;
       }
-      source.apply(
-          new Change.SetTags(
-              volume.uuid(),
-              new TreeSet<>(),
-              new TreeSet<>(Set.of(ReplicaTags.promoted(original)))));
+      source.apply(untag(volume, ReplicaTags.promoted(original)));
       tidy(source);
       results.add(
           promoted.done("kept as '%s'; delete it when you no longer need it".formatted(fenced)));
@@ -176,7 +197,19 @@ public record FailbackService(ServiceContext context, Set<String> running) {
 
     /// The name before the fence, also after an interruption.
     private String name() {
-      return promoted.snapshot().name().replaceFirst(FENCE_SUFFIX + TIME, "");
+      return nameOf(promoted.snapshot());
+    }
+
+    private static String nameOf(Volume volume) {
+      return ReplicaTags.formerNameIn(volume.tags()).orElse(volume.name());
+    }
+
+    private static Change tag(Volume volume, String tag) {
+      return new Change.SetTags(volume.uuid(), new TreeSet<>(Set.of(tag)), new TreeSet<>());
+    }
+
+    private static Change untag(Volume volume, String tag) {
+      return new Change.SetTags(volume.uuid(), new TreeSet<>(), new TreeSet<>(Set.of(tag)));
     }
 
     /// Returns a name that ends in the time.
@@ -203,13 +236,18 @@ public record FailbackService(ServiceContext context, Set<String> running) {
           new SnapshotCopyService(context, running)
               .copy(
                   VolumeLookup.volume(new StorageAddress(system, uuid)), destination, null, false);
-      results.add(report.results().getLast());
-      var path = Objects.requireNonNull(report.copy()).address().path();
+      var location = Objects.requireNonNull(report.copy());
+      var path = location.address().path();
       var name = path.substring(path.lastIndexOf('@') + 1);
-      return destination.open(context).inventory().snapshotsOf(uuid).stream()
-          .filter(copy -> copy.name().equals(name))
-          .findFirst()
-          .orElseThrow(() -> new StorageException.NotFound("the copy %s is gone".formatted(path)));
+      var copy =
+          destination.open(context).inventory().snapshotsOf(uuid).stream()
+              .filter(one -> one.name().equals(name))
+              .findFirst()
+              .orElseThrow(() ->
+                  new StorageException.NotFound("the copy %s is gone".formatted(path)));
+      steps(destination.system()).apply(tag(copy, ReplicaTags.FAILBACK_COPY));
+      results.add(promoted.done(HumanFormat.bytes(location.transferredBytes()) + " transferred"));
+      return copy;
     }
 
     private OperationResult restore(Volume copy) throws IOException {
@@ -236,7 +274,8 @@ public record FailbackService(ServiceContext context, Set<String> running) {
             "failed back; its previous content is in snapshot '%s'".formatted(safety));
       }
       // A repeated failback finds the original renamed, and perhaps an earlier clone in its place.
-      var name = existing.name().replaceFirst(REPLACED_SUFFIX + TIME, "");
+      var name = nameOf(existing);
+      target.apply(tag(existing, ReplicaTags.formerName(name)));
       var kept = existing;
       for (var volume : inventory.volumes()) {
         if (!volume.isSnapshot()
@@ -274,6 +313,7 @@ public record FailbackService(ServiceContext context, Set<String> running) {
     private void unfenceAfter(ChangeSteps source, Exception failure) {
       try {
         source.apply(new Change.Rename(promoted.snapshot().uuid(), name()));
+        source.apply(untag(promoted.snapshot(), ReplicaTags.formerName(name())));
       } catch (IOException e) {
         failure.addSuppressed(e);
         context.warn(
@@ -286,26 +326,25 @@ public record FailbackService(ServiceContext context, Set<String> running) {
       var uuid = promoted.snapshot().uuid();
       try {
         var there = destination.open(context);
-        var hold = new TreeSet<>(Set.of(VolumeTags.hold(destination.holder(there))));
+        var hold = VolumeTags.hold(destination.holder(there));
         for (var snapshot : source.system().basicInventory().snapshotsOf(uuid)) {
-          if (snapshot.tags().containsAll(hold)) {
-            source.apply(new Change.SetTags(snapshot.uuid(), new TreeSet<>(), hold));
+          if (snapshot.tags().contains(hold)) {
+            source.apply(untag(snapshot, hold));
           }
         }
         var target = steps(destination.system());
         for (var copy : there.inventory().snapshotsOf(uuid)) {
-          if (!VolumeTags.hasPolicy(copy.tags()) && isOwn(copy)) {
+          if (copy.tags().contains(ReplicaTags.FAILBACK_COPY)) {
             target.apply(new Change.Delete(copy.uuid()));
           }
+        }
+        var replaced = originalIn(there.inventory()).orElse(null);
+        if (replaced != null && ReplicaTags.formerNameIn(replaced.tags()).isPresent()) {
+          target.apply(untag(replaced, ReplicaTags.formerName(nameOf(replaced))));
         }
       } catch (IOException e) {
         context.warn("the copies of the failback were not deleted: " + e.getMessage());
       }
-    }
-
-    /// Whether a failback has taken the copy's snapshot, and no user has named it.
-    private boolean isOwn(Volume copy) {
-      return copy.name().matches(Pattern.quote(name()) + "(" + FENCE_SUFFIX + "-.*)?" + TIME);
     }
 
     private ChangeSteps steps(String name) throws IOException {

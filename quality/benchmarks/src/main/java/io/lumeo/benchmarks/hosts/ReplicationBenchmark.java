@@ -127,7 +127,7 @@ public final class ReplicationBenchmark {
         new BenchmarkResult(
             what + ", of 1 % in pieces of 64 KiB : `rsync --inplace`",
             seconds(Medians.median(ours)) + " beside " + seconds(Medians.median(theirs)),
-            Medians.ofRatios(/* ours= */ theirs, /* theirs= */ ours),
+            Medians.ofRatios(theirs, ours),
             "×",
             new Target.AtLeast(2)));
   }

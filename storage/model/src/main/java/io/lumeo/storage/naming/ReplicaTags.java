@@ -8,6 +8,10 @@ import java.util.Optional;
 
 /// The tags of replicas, which are the copies of another system's volume.
 public final class ReplicaTags {
+  /// Marks a copy that a failback has made only in order to return its content to the original.
+  public static final String FAILBACK_COPY = "lumeo.failback-copy";
+
+  private static final String FORMER_NAME = "lumeo.former-name=";
   private static final String RECEIVED = "lumeo.received=";
   private static final String PROMOTED = "lumeo.promoted=";
 
@@ -31,6 +35,16 @@ public final class ReplicaTags {
   /// The UUID in the tag of [#promoted].
   public static Optional<String> originalIn(Collection<String> tags) {
     return VolumeTags.valueOf(PROMOTED, tags);
+  }
+
+  /// The tag that a failback sets before it renames a volume.
+  public static String formerName(String name) {
+    return FORMER_NAME + name;
+  }
+
+  /// The name in the tag of [#formerName].
+  public static Optional<String> formerNameIn(Collection<String> tags) {
+    return VolumeTags.valueOf(FORMER_NAME, tags);
   }
 
   /// The volume that stands in for the one with this UUID, if there is one outside the trash.
