@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// The training run for the AOT cache of commands. It is a client of the servers in
-/// [AotTrainingRun], so the cache has none of their classes.
+/// [AotTrainingRun], so the cache has none of their classes but those that open a pool's files.
 final class CommandTrainingRun {
   private static final List<String> COMMANDS =
       List.of(
@@ -30,6 +30,9 @@ final class CommandTrainingRun {
     for (var directory : directories) {
       runCommands(Path.of(directory), "client");
     }
+    var unserved = Path.of(directories[0]).resolveSibling("unserved");
+    run(StopSignal.NEVER, "pool", "create", "--data-size=64M", "--dir=" + unserved);
+    runCommands(unserved, "direct");
     System.exit(0);
   }
 

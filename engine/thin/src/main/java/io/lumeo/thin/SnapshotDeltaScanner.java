@@ -65,8 +65,7 @@ final class SnapshotDeltaScanner {
         runEnd / blockBytes,
         Math.ceilDiv(end, blockBytes),
         (block, _, mapping) ->
-            BlockMapping.time(mapping) >= time
-                || add(block, block + 1, ExtentState.DATA));
+            BlockMapping.time(mapping) >= time || add(block, block + 1, ExtentState.DATA));
     emit();
   }
 

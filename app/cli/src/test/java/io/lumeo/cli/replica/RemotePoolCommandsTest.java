@@ -4,9 +4,9 @@ import static io.lumeo.cli.replica.SitesFixture.MIB;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.cli.replica.SitesFixture.Site;
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,14 +2,12 @@ package io.lumeo.cli.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.plan.Change;
-import java.util.TreeSet;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.UserInteraction;
@@ -23,6 +21,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -41,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 

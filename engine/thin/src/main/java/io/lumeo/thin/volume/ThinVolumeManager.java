@@ -937,9 +937,9 @@ public final class ThinVolumeManager implements Closeable {
     comparer.changes(snapshot, since, begin, visitor);
   }
 
-  /// Visits, in ascending order, the ranges that a snapshot still maps as it did when it was
-  /// taken or [frozen][#freeze]. Lumeo never changes a snapshot, but the kernel can write to one,
-  /// which renews the mapping's time, and a repair can drop mappings.
+  /// Visits, in ascending order, the ranges that a snapshot still maps as it did when it was taken
+  /// or [frozen][#freeze]. Lumeo never changes a snapshot, but the kernel can write to one, which
+  /// renews the mapping's time, and a repair can drop mappings.
   ///
   /// @throws StorageException.InvalidArgument if it is not a snapshot
   public void unmodified(String snapshot, ExtentVisitor visitor) throws IOException {

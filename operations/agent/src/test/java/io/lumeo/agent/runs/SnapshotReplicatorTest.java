@@ -3,7 +3,6 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.RecurringHostJob;
@@ -22,6 +21,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemoryStorageSystem;

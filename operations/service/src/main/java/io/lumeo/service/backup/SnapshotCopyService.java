@@ -116,7 +116,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             results,
             new SnapshotCopyReport.CopyLocation(
                 new StorageAddress(target.host().name(), path),
- sourcePool(source), copied.transferredBytes()));
+                sourcePool(source),
+                copied.transferredBytes()));
       } catch (StorageException failure) {
         warnIfTaken(found, source);
         throw failure;

@@ -1,8 +1,7 @@
 package io.lumeo.service.replica;
 
-import io.lumeo.common.text.HumanFormat;
-import java.util.Comparator;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
@@ -21,6 +20,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -243,8 +243,8 @@ public record FailbackService(ServiceContext context, Set<String> running) {
           destination.open(context).inventory().snapshotsOf(uuid).stream()
               .filter(one -> one.name().equals(name))
               .findFirst()
-              .orElseThrow(() ->
-                  new StorageException.NotFound("the copy %s is gone".formatted(path)));
+              .orElseThrow(
+                  () -> new StorageException.NotFound("the copy %s is gone".formatted(path)));
       steps(destination.system()).apply(tag(copy, ReplicaTags.FAILBACK_COPY));
       results.add(promoted.done(HumanFormat.bytes(location.transferredBytes()) + " transferred"));
       return copy;
