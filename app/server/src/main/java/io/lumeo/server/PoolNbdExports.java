@@ -11,6 +11,7 @@ import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
+import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -32,11 +33,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Exports a pool's volumes over NBD, by their [io.lumeo.storage.naming.NbdExportNameResolver]. New
-/// volumes are exported immediately. Thread-safe.
+/// Exports a pool's volumes over NBD, by their [NbdExportNameResolver]. New volumes are exported
+/// immediately. Thread-safe.
 ///
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
 /// takes the first export must get a volume. The trash is not served.
@@ -54,11 +56,13 @@ public final class PoolNbdExports implements NbdExportProvider {
   private final Set<ThinDeviceId> reserved = new HashSet<>(); // guarded by this
 
   private final PoolHolderStore holders;
+  private final Supplier<NbdExportNameResolver> names;
 
   /// Exports of a pool that the caller owns and closes after the server.
   public PoolNbdExports(ThinVolumeManager volumes) {
     this.volumes = volumes;
     this.holders = new PoolHolderStore(volumes);
+    this.names = PoolHandle.exportNames(volumes);
     volumes.watchVolumes(this::updateIoLimits);
   }
 
@@ -189,7 +193,7 @@ public final class PoolNbdExports implements NbdExportProvider {
     } catch (StorageException.NotFound _) {
       // It may still be the name of a snapshot, or a uuid.
     }
-    return PoolHandle.exportNames(volumes).find(export).map(VolumeRef::storedName).orElse(export);
+    return names.get().find(export).map(VolumeRef::storedName).orElse(export);
   }
 
   /// Whether a volume is offered to clients that do not name one.
@@ -296,7 +300,8 @@ public final class PoolNbdExports implements NbdExportProvider {
   private @Nullable NbdMetadataContext changes(String snapshot, String since) throws IOException {
     try {
       var base =
-          PoolHandle.exportNames(volumes)
+          names
+              .get()
               .findSibling(volumes.uuid(volumes.get(snapshot)), since)
               .map(VolumeRef::storedName)
               .orElse(since);

@@ -292,14 +292,9 @@ public final class ServedPool implements Closeable {
     @Override
     public List<NbdExportView> exports(List<ThinVolume> among) {
       var clients = clients();
-      var io = io();
       return among.stream()
           .filter(volume -> PoolNbdExports.isListed(volume) || clients.containsKey(volume.id()))
-          .map(volume ->
-              view(
-                  volume,
-                  clients.getOrDefault(volume.id(), List.of()),
-                  io.getOrDefault(volumes.uuid(volume), IoCountersView.NONE)))
+          .map(volume -> view(volume, clients.getOrDefault(volume.id(), List.of()), io(volume)))
           .toList();
     }
 
@@ -307,11 +302,7 @@ public final class ServedPool implements Closeable {
     public Optional<NbdExportView> export(ThinVolume volume) {
       return VolumeTags.isInTrash(volume.tags()) || VolumeTags.isIncompleteCopy(volume.tags())
           ? Optional.empty()
-          : Optional.of(
-              view(
-                  volume,
-                  clients().getOrDefault(volume.id(), List.of()),
-                  io().getOrDefault(volumes.uuid(volume), IoCountersView.NONE)));
+          : Optional.of(view(volume, clients().getOrDefault(volume.id(), List.of()), io(volume)));
     }
 
     @Override
@@ -345,12 +336,11 @@ public final class ServedPool implements Closeable {
   }
 
   /// The I/O counters of the exports that have had clients, by UUID.
-  private Map<String, IoCountersView> io() {
-    return nbd.statistics().exports().entrySet().stream()
-        .collect(Collectors.toMap(Map.Entry::getKey, export -> io(export.getValue())));
+  private IoCountersView io(ThinVolume volume) {
+    return nbd.statistics(volumes.uuid(volume)).map(ServedPool::ioOf).orElse(IoCountersView.NONE);
   }
 
-  private static IoCountersView io(NbdExportStatistics export) {
+  private static IoCountersView ioOf(NbdExportStatistics export) {
     var commands = export.commands();
     var none = new NbdCommandStatistics(0, 0, 0);
     var read = commands.getOrDefault(NbdCommand.READ, none);

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /// A handle to a pool that is open in this process: the engine's [ThinVolumeManager] and their NBD
 /// server.
@@ -111,9 +112,11 @@ public class PoolHandle implements Closeable {
     return current;
   }
 
-  /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
-  public static NbdExportNameResolver exportNames(ThinVolumeManager volumes) {
-    return VolumeIndex.EMPTY.updated(volumes).exportNames();
+  /// Supplies the present NBD export names of a pool, and builds them again only after a change.
+  /// Thread-safe.
+  public static Supplier<NbdExportNameResolver> exportNames(ThinVolumeManager volumes) {
+    var index = new AtomicReference<>(VolumeIndex.EMPTY);
+    return () -> index.updateAndGet(known -> known.updated(volumes)).exportNames();
   }
 
   List<NbdExportView> exports(List<ThinVolume> among) throws IOException {

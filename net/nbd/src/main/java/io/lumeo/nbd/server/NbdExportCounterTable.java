@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.TreeMap;
 
@@ -41,6 +42,10 @@ final class NbdExportCounterTable {
     var statistics = new TreeMap<String, NbdExportStatistics>();
     copy().forEach((volumeId, export) -> statistics.put(volumeId, export.statistics()));
     return statistics;
+  }
+
+  synchronized Optional<NbdExportCounters> find(String volumeId) {
+    return Optional.ofNullable(counters.get(volumeId));
   }
 
   private synchronized Map<String, NbdExportCounters> copy() {

@@ -6,6 +6,7 @@ import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.ExportBindings;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
@@ -250,6 +251,11 @@ public final class NbdServer implements Closeable {
         resources.budget().usedBytes(),
         resources.pool().heldBytes(),
         counters.statistics());
+  }
+
+  /// Returns the counters of one export, if it has had clients.
+  public Optional<NbdExportStatistics> statistics(String volumeId) {
+    return counters.find(volumeId).map(NbdExportCounters::statistics);
   }
 
   /// Closes the connections that their grants no longer permit now, instead of within a second.
