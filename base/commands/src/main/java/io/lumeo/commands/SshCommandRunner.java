@@ -2,14 +2,18 @@ package io.lumeo.commands;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Runs programs on a remote host through the system's `ssh`, with the user's `ssh_config`, keys,
 /// agent and jump hosts. Commands share one multiplexed connection.
@@ -30,6 +34,9 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
   /// `$0` is the marker above. The script is constant; all variable parts are arguments.
   private static final String REMOTE_SCRIPT =
       "\"$@\"; s=$?; [ $s -ne 255 ] || printf '%s' \"$0\" >&2; exit $s";
+
+  /// Begins a line of `ssh -G`.
+  private static final String CIPHERS = "ciphers ";
 
   private static final int SSH_FAILED = 255;
   private static final int MAX_SOCKET_PATH_LENGTH = 107;
@@ -115,11 +122,32 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
   /// Starts a remote program whose standard streams are those of the result. It has a connection of
   /// its own, so that its data delays no command, and a key that is restricted to it can be used.
   public Process start(List<String> command) throws IOException {
-    var line = sshLine(List.of("ControlMaster=no", "ControlPath=none"));
+    var settings = new ArrayList<>(List.of("ControlMaster=no", "ControlPath=none"));
+    fastestCiphersFirst().ifPresent(ciphers -> settings.add("Ciphers=" + ciphers));
+    var line = sshLine(settings);
     var arguments = new ArrayList<>(sudo ? List.of("sudo", "-n") : List.<String>of());
     arguments.addAll(command);
     line.add(ShellQuoter.commandLine(arguments));
     return new ProcessBuilder(line).start();
+  }
+
+  /// Returns the ciphers that the user's configuration allows, with AES-GCM first: that takes half
+  /// the CPU time of `ssh`'s first choice. Empty if the configuration is invalid, which the
+  /// connection then reports.
+  private Optional<String> fastestCiphersFirst() throws IOException {
+    var line = sshLine(List.of());
+    line.add(1, "-G");
+    var process = new ProcessBuilder(line).redirectError(Redirect.DISCARD).start();
+    process.getOutputStream().close();
+    try (var settings = process.inputReader()) {
+      return settings.readAllLines().stream()
+          .filter(setting -> setting.startsWith(CIPHERS))
+          .map(setting ->
+              Stream.of(setting.substring(CIPHERS.length()).split(",", -1))
+                  .sorted(Comparator.comparing(cipher -> !cipher.contains("-gcm@")))
+                  .collect(Collectors.joining(",")))
+          .findFirst();
+    }
   }
 
   private CommandResult runRemotely(RemoteCommandTimeoutWrapper wrapper, List<String> arguments)

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests against a real local sshd with its own keys and configuration.
 class SshCommandRunnerIT {
@@ -56,6 +58,24 @@ class SshCommandRunnerIT {
       assertThat(result.stderr()).isEqualTo("err\n");
       assertThat(result.exitCode()).isEqualTo(3);
       assertThat(box.host()).isEqualTo("box");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'aes128-ctr,aes256-gcm@openssh.com', aes256-gcm@openssh.com",
+    "aes192-ctr, aes192-ctr"
+  })
+  void aStreamPrefersGcmAmongTheAllowedCiphers(String allowed, String expected) throws Exception {
+    var config = directory.resolve(expected);
+    Files.writeString(
+        config,
+        "Ciphers %s%n%s".formatted(allowed, Files.readString(directory.resolve("ssh_config"))));
+    try (var box = box().withOptions(List.of("-v", "-F", config.toString()))) {
+      var process = box.start(List.of("true"));
+      assertThat(process.errorReader().readAllAsString())
+          .contains("client->server cipher: " + expected);
+      assertThat(process.waitFor()).isZero();
     }
   }
 
