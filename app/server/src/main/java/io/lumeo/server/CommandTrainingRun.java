@@ -33,6 +33,8 @@ final class CommandTrainingRun {
     var unserved = Path.of(directories[0]).resolveSibling("unserved");
     run(StopSignal.NEVER, "pool", "create", "--data-size=64M", "--dir=" + unserved);
     runCommands(unserved, "direct");
+    run(StopSignal.NEVER, "policy", "add", "direct", "--hourly", "--dir=" + unserved);
+    run(StopSignal.NEVER, "policy", "run", "direct", "--dir=" + unserved);
     System.exit(0);
   }
 
