@@ -112,7 +112,7 @@ class ReplicationOverSshIT {
 
     try (var _ = LumeoUpProcess.in(pool(nas), lumeo(nas));
         var _ = LumeoUpProcess.in(pool(office), lumeo(office))) {
-      sshd.await(() -> lumeo(nas).run("audit", "list").stdout().contains("copy.complete"));
+      sshd.await(() -> auditLog(nas).contains("copy.complete"));
       assertThat(lumeo(office).run("snapshot", "delete", "nas:docs@latest", "--yes").exit())
           .isNotZero();
       assertThat(lumeo(nas).run("audit", "list").stdout()).contains("sender office over SSH");
@@ -130,6 +130,14 @@ class ReplicationOverSshIT {
         lumeo(nas).run("replica", "allow", "office", site.resolve("sender.pub")).expectSuccess();
     Files.writeString(site.resolve("authorized_keys"), line.stdout(), StandardOpenOption.APPEND);
     return NAS + ":" + pool(nas);
+  }
+
+  private static String auditLog(Machine machine) {
+    try {
+      return Files.readString(pool(machine).resolve("state/audit.jsonl"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void startSshd() {
