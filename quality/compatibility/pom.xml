@@ -134,7 +134,7 @@
                 <configuration>
                   <groups>first-batch</groups>
                   <systemPropertyVariables>
-                    <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
+                    <junit.jupiter.execution.parallel.config.fixed.parallelism>3</junit.jupiter.execution.parallel.config.fixed.parallelism>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

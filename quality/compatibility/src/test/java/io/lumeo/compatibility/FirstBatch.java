@@ -6,7 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/// Marks the classes that run before all others, two at a time: [MachineLifeIT], which needs one
+/// Marks the classes that run before all others, three at a time: [MachineLifeIT], which needs one
 /// core, and classes for the other core, which they share with the static analysis.
 ///
 /// Those must not boot a guest, which could be pinned to the same core. Together they should take

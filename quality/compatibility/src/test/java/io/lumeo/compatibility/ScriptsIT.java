@@ -287,7 +287,11 @@ class ScriptsIT {
     Files.writeString(scratch.resolve(".gitignore"), "programs\ntarget\n.surefire-*\n");
     program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");
     for (var stub :
-        List.of("app/console/build", "quality/rig/check-machine", "quality/check/coverage")) {
+        List.of(
+            "app/console/build",
+            "bin/lumeo",
+            "quality/rig/check-machine",
+            "quality/check/coverage")) {
       program(scratch.resolve(stub), "exit 0");
     }
     Files.createFile(

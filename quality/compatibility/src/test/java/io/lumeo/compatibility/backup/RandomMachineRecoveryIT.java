@@ -58,7 +58,7 @@ class RandomMachineRecoveryIT {
           Inventory.system Inventory.isStale Inventory.totals
           Configuration.hosts Configuration.repositories Configuration.policies Configuration.trash Configuration.scrub
           Configuration.growth Configuration.overProvisioning Configuration.trim Configuration.monitors Configuration.alerts
-          Configuration.channels Configuration.reports Configuration.metrics Configuration.server Configuration.file
+          Configuration.channels Configuration.reports Configuration.metrics Configuration.server Configuration.senders Configuration.file
           """
               .strip()
               .split("\\s+", -1));
@@ -85,6 +85,7 @@ class RandomMachineRecoveryIT {
           "scrub: {readLimit: 5MiB}",
           "monitors: {pollInterval: 20s}",
           "alerts: {repeat: 7h}",
+          "senders: [{name: office, maximumAge: 3h}]",
           "overProvisioning: {provisioned: 900%}",
           "server: {names: [storage.example]}",
           "trim: [{name: t, volumes: [{name: v}], schedule: '@weekly'}]",

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Every configuration that is accepted runs for a [SimulatedYear], on every kind of storage.
 @Tag("agent")
 @Tag("policies")
+@FirstBatch
 class SimulatedYearIT {
   /// The runs of a year outside the tests of defaults. `-Druns=9000` leaves no hourly run out.
   private static final int RUNS = Integer.getInteger("runs", TestRepetitions.of(30, 100));
