@@ -122,7 +122,8 @@ other_users() {
   "${nobody[@]}" sh -ec 'mkdir m/open/own; echo mine >m/open/own/file'
   [ "$(stat -c %u m/open/own/file)" = 65534 ]
   "$lumeo" cluster status --credentials admin -o json >status.json || [ $? = 14 ]
-  [ "$(df --output=size -B4096 m | tail -1)" -eq "$(jq '.usable.sizeBytes / 4096 | floor' status.json)" ]
+  # The size follows the free space of the datanode's disk, which other tests change meanwhile.
+  jq --exit-status "$(df --output=size -B1 m | tail -1) / .usable.sizeBytes | . > 0.8 and . < 1.25" status.json >/dev/null
   [ "$(df --output=avail m | tail -1)" -gt 0 ]
   fusermount3 -u m
   wait "$server"
