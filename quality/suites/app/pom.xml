@@ -12,10 +12,6 @@
   <artifactId>app-suite</artifactId>
   <packaging>pom</packaging>
   <description>The tests of the application services and the modules above them.</description>
-  <properties>
-    <!-- These tests run much code a few times, which C2 and its profiling only slow down. -->
-    <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
-  </properties>
   <dependencies>
     <!-- The tests. -->
     <dependency>
