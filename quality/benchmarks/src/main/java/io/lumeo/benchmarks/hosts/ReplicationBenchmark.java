@@ -102,7 +102,7 @@ public final class ReplicationBenchmark {
 
   private record Increments(List<Double> seconds, List<BenchmarkResult> results) {}
 
-  /// The first increment also checks the full copy once more, so it is reported apart.
+  /// The first increment has the full copy as its base, so it is reported apart.
   private Increments increments(int mebibytes) throws IOException, InterruptedException {
     var _ = copyAll(NEAR);
     shell("cp image arrived");
@@ -140,10 +140,10 @@ public final class ReplicationBenchmark {
           job="--name=change --rw=randwrite --bs=64k --size=%1$dM --io_size=41M --randseed=%2$d --refill_buffers"
           fio $job --filename=image --end_fsync=1
           fio $job --ioengine=nbd --uri="nbd+unix:///docs?socket=$PWD/source/nbd.sock"
-          lumeo snapshot create docs s%2$d --dir source
           """
               .formatted(mebibytes, round));
     }
+    shell("lumeo snapshot create docs s%d --dir source".formatted(round));
   }
 
   private List<BenchmarkResult> distantCopy() throws IOException, InterruptedException {
