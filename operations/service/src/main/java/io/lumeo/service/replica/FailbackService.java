@@ -84,7 +84,7 @@ public record FailbackService(ServiceContext context, Set<String> running) {
     try {
       return ResolvedSnapshot.find(context, VolumeLookup.volume(address));
     } catch (StorageException.NotFound missing) {
-      var tag = ReplicaTags.formerName(address.path().replaceFirst(".*/", ""));
+      var tag = ReplicaTags.formerName(address.path());
       var fenced =
           context.open(address.system()).host().system().basicInventory().volumes().stream()
               .filter(volume -> volume.tags().contains(tag) && !VolumeTags.isInTrash(volume.tags()))
