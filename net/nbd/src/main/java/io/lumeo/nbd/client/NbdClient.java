@@ -314,16 +314,18 @@ public final class NbdClient implements BlockDevice {
     }
   }
 
-  /// Closes the connection and fails pending requests. Does not flush.
+  /// Closes the connection and fails pending requests. Neither flushes nor waits for the server.
   @Override
   public void close() throws IOException {
     var closed =
         recordFailure(
             new StorageException.Unavailable("the connection to %s is closed".formatted(this)));
-    // Do not wait for the lock: a sender may be blocked on a server that does not read.
+    // Only an idle connection says goodbye: requests that a server does not read may fill the socket.
     if (channel.socket().isOpen() && sendLock.tryLock()) {
       try {
-        transmit(NbdCommand.DISCONNECT, 0, 0, 0, 0, EMPTY);
+        if (pending.isEmpty()) {
+          transmit(NbdCommand.DISCONNECT, 0, 0, 0, 0, EMPTY);
+        }
       } catch (IOException e) {
         LOG.log(Level.DEBUG, "Cannot send DISCONNECT to the server", e);
       } finally {

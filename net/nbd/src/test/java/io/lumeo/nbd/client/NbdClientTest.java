@@ -14,6 +14,7 @@ import io.lumeo.nbd.GatedDevice;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.TestExports;
+import io.lumeo.nbd.protocol.NbdRequestLayout;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.nbd.server.NbdServerFixture;
 import io.lumeo.testing.TestTimeouts;
@@ -21,7 +22,10 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -246,6 +250,26 @@ class NbdClientTest {
         closing.get(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS);
       } finally {
         gated.release(100);
+      }
+    }
+  }
+
+  /// Unread requests may fill the socket to the last byte, and leave no sender with the lock.
+  @Test
+  void closeSendsNothingAfterAnUnansweredRequest(@TempDir Path directory) throws Exception {
+    var address = UnixDomainSocketAddress.of(directory.resolve("silent"));
+    var negotiated = new NbdNegotiatedParameters(SIZE, 0, 4096, 4096, false, false, "");
+    try (var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address);
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var stuck = NbdClient.start(NbdClient.open(address), address, "disk", negotiated);
+      try (var received = Channels.newInputStream(listener.accept())) {
+        var write = threads.submit(() -> writeTo(stuck, 0, 1));
+        assertThat(received.readNBytes(NbdRequestLayout.BYTES + 1)).isNotEmpty();
+
+        stuck.close();
+
+        assertThat(received).isEmpty();
+        assertThat(write).succeedsWithin(TestTimeouts.HANG);
       }
     }
   }
