@@ -1,5 +1,7 @@
 package io.lumeo.thin;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
@@ -488,7 +490,8 @@ final class CommitCoordinator {
   private void planNextBatch(GroupCommitBatch completed, Duration elapsed) {
     var waiting = next.get();
     expectedCallers = completed.size() + (waiting == null ? 0 : waiting.size());
-    batchDeadline = clock.now().plus(bounded(elapsed.dividedBy(2)));
+    // Duration.dividedBy initializes BigDecimal, which would delay every command that commits.
+    batchDeadline = clock.now().plus(bounded(Duration.ofNanos(NANOSECONDS.convert(elapsed) / 2)));
   }
 
   /// Caps the wait, even if the wall clock has jumped.
