@@ -559,12 +559,14 @@ class ScriptsIT {
   }
 
   @Test
-  void checkSummaryListsFailures() throws IOException {
+  void checkSummaryListsFailuresAndClassesThatNeverEnded() throws IOException {
     var script = devInARepository();
     program(
         programs.resolve("mvn"),
         """
         case "$*" in *verify*)
+          printf '[INFO] Running io.lumeo.%s\\n' StuckTest QuickTest
+          echo '[INFO] Tests run: 1, Failures: 0, Time elapsed: 0.1 s -- in io.lumeo.QuickTest'
           echo '[ERROR] io.lumeo.SomeTest.sums -- Time elapsed: 0.1 s <<< FAILURE!'
           echo 'expected: 4 but was: 5'
           exit 1
@@ -574,7 +576,8 @@ class ScriptsIT {
     var said = run(script, javaHome(), "check").expectExit(1).stdout();
 
     assertThat(said.substring(said.indexOf("== summary")))
-        .contains("SomeTest.sums", "expected: 4 but was: 5");
+        .contains("SomeTest.sums", "expected: 4 but was: 5", "never ended: io.lumeo.StuckTest")
+        .containsOnlyOnce("never ended");
   }
 
   @Test
