@@ -162,8 +162,8 @@
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
     <!-- By default C2 uses as much CPU as the tests, so limit inlining and compile only very hot code, and AES, whose intrinsics only C2 has. -->
     <second.compiler>-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=60000 -XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.01</second.compiler>
-    <!-- The integration tests start hundreds of short processes, which would spend a third of their CPU time on C2. -->
-    <commands.compiler>-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining</commands.compiler>
+    <!-- The integration tests start hundreds of short processes, which would spend a third of their CPU time on C2, and a tenth on verification. -->
+    <commands.compiler>-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</commands.compiler>
     <!-- Page faults and TLB misses take a fifth of a short-lived JVM's time in a virtual machine. -->
     <tests.pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</tests.pages>
     <!-- Overrides JUnit's temporary directory factory. Use io.lumeo.testing.TmpfsTempDirFactory for tests that sync often. -->

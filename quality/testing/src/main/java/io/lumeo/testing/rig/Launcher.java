@@ -12,14 +12,17 @@ public final class Launcher {
   /// The variable from which the launcher takes options for its JVM.
   public static final String OPTIONS_VARIABLE = "LUMEO_JAVA_OPTIONS";
 
-  /// JVM options for a process that is too short-lived to benefit from C2 or from compiling ahead,
-  /// and needs no strong password hashing.
-  public static final String SHORT_LIVED =
-      "-ea -XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -XX:+UseTransparentHugePages -Dlumeo.passwordCost=4 -Dlumeo.scryptCost=4";
+  /// A short process gains nothing from C2 or from compiling ahead. Verifying its bytecode takes a
+  /// tenth of its time, and the tests' own JVMs have done that.
+  private static final String QUICK_START =
+      "-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
 
-  /// JVM options in a [UserModeLinuxGuest], which has no processor to spare for C2, and in which
-  /// the first touch of each page is slow.
-  public static final String IN_GUEST = "-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -Xmn8m";
+  /// JVM options for a short-lived process that needs no strong password hashing.
+  public static final String SHORT_LIVED =
+      QUICK_START + " -ea -XX:+UseTransparentHugePages -Dlumeo.passwordCost=4 -Dlumeo.scryptCost=4";
+
+  /// JVM options in a [UserModeLinuxGuest], in which the first touch of each page is slow.
+  public static final String IN_GUEST = QUICK_START + " -Xmn8m";
 
   private Launcher() {}
 
