@@ -16,6 +16,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -211,6 +212,28 @@ class RemotePoolCommandsTest {
     nas.ok("replica failback docs %s --yes".formatted(rebuilt.address()));
 
     assertThat(Arrays.mismatch(rebuilt.read("docs"), office.read("docs"))).isEqualTo(-1);
+  }
+
+  @Test
+  void aNameOfTwoInterruptedFailbacksIsRefused() throws IOException {
+    for (var name : List.of("first", "second")) {
+      nas.ok("volume create %s 1M".formatted(name));
+      nas.tag(name, ReplicaTags.promoted(name));
+      nas.tag(name, ReplicaTags.formerName("docs"));
+    }
+
+    assertThat(nas.fails("replica failback docs %s --yes".formatted(office.address())))
+        .contains("several volumes", "first", "second");
+  }
+
+  @Test
+  void failingBackReportsTheWarningsOfItsCopy() throws IOException {
+    push("monday");
+    nas.ok("replica promote docs");
+    nas.tag("docs", VolumeTags.sectorSize(4096));
+
+    assertThat(nas.ok("replica failback docs %s --yes".formatted(office.address())))
+        .contains("warning: the source has 4096-byte sectors");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
@@ -16,7 +17,8 @@ public record SnapshotCopyReport(
   /// The location of a new copy.
   ///
   /// @param sourcePool the source's pool as a target argument, for copying back
-  public record CopyLocation(StorageAddress address, String sourcePool, long transferredBytes) {}
+  public record CopyLocation(
+      StorageAddress address, String sourcePool, SnapshotCopyResult transfer) {}
 
   static SnapshotCopyReport of(
       ResolvedSnapshot found, List<OperationResult> results, @Nullable CopyLocation copy) {

@@ -115,9 +115,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             found,
             results,
             new SnapshotCopyReport.CopyLocation(
-                new StorageAddress(target.host().name(), path),
-                sourcePool(source),
-                copied.transferredBytes()));
+                new StorageAddress(target.host().name(), path), sourcePool(source), copied));
       } catch (StorageException failure) {
         warnIfTaken(found, source);
         throw failure;

@@ -1,5 +1,8 @@
 package io.lumeo.service.replica;
 
+import static java.util.stream.Collectors.joining;
+
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
@@ -20,13 +23,13 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.property.VolumeSettings;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Returns the content of a promoted volume to its original.
@@ -85,10 +88,21 @@ public record FailbackService(ServiceContext context, Set<String> running) {
       return ResolvedSnapshot.find(context, VolumeLookup.volume(address));
     } catch (StorageException.NotFound missing) {
       var tag = ReplicaTags.formerName(address.path());
-      var fenced =
+      var renamed =
           context.open(address.system()).host().system().basicInventory().volumes().stream()
               .filter(volume -> volume.tags().contains(tag) && !VolumeTags.isInTrash(volume.tags()))
-              .max(Comparator.comparing(it -> ReplicaTags.originalIn(it.tags()).isPresent()))
+              .toList();
+      var interrupted =
+          renamed.stream().filter(it -> ReplicaTags.originalIn(it.tags()).isPresent()).toList();
+      if (interrupted.size() > 1) {
+        throw new StorageException.Refused(
+            "several volumes were named '%s' before their failback; specify one of %s"
+                .formatted(
+                    address.path(), interrupted.stream().map(Volume::name).collect(joining(", "))));
+      }
+      var fenced =
+          Stream.concat(interrupted.stream(), renamed.stream())
+              .findFirst()
               .orElseThrow(() -> missing);
       return ResolvedSnapshot.find(
           context, VolumeLookup.volume(new StorageAddress(address.system(), fenced.uuid())));
@@ -246,7 +260,9 @@ public record FailbackService(ServiceContext context, Set<String> running) {
               .orElseThrow(
                   () -> new StorageException.NotFound("the copy %s is gone".formatted(path)));
       steps(destination.system()).apply(tag(copy, ReplicaTags.FAILBACK_COPY));
-      results.add(promoted.done(HumanFormat.bytes(location.transferredBytes()) + " transferred"));
+      var transfer = location.transfer();
+      var transferred = HumanFormat.bytes(transfer.transferredBytes()) + " transferred";
+      results.add(promoted.done(transferred + SnapshotCopyRun.suffix(transfer.warnings())));
       return copy;
     }
 
