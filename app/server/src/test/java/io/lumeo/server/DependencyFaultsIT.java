@@ -61,7 +61,9 @@ class DependencyFaultsIT {
                 "busybox ifconfig lo up && exec \"$@\"",
                 "sh"));
     command.add(ProcessHandle.current().info().command().orElseThrow());
-    command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(option -> !option.startsWith("-javaagent:")) // coverage probes would slow it down
+        .forEach(command::add);
     ExternalTool.of(command)
         .within(TestTimeouts.LONG_JOB)
         .run(

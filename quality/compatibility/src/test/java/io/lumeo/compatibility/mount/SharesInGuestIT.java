@@ -19,7 +19,7 @@ class SharesInGuestIT {
       cd /mnt
       cat >bin/lumeo <<'END'
       #!/bin/sh
-      exec '%s' "$@"
+      LUMEO_SUPERVISED=1 exec '%s' "$@"
       END
       chmod +x bin/lumeo
       export PATH=/mnt/bin:$PATH LUMEO_DIR=/mnt/pool LUMEO_JAVA_OPTIONS='%s' JAVA_HOME='%s'

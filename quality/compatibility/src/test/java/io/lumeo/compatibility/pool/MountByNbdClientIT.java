@@ -64,7 +64,7 @@ class MountByNbdClientIT {
             mkdir -p /mnt/vol0 /dev/shm
             cat >/run/lumeo <<'SCRIPT'
             #!/bin/sh
-            LUMEO_JAVA_OPTIONS='%s' exec '%s' "$@"
+            LUMEO_SUPERVISED=1 LUMEO_JAVA_OPTIONS='%s' exec '%s' "$@"
             SCRIPT
             chmod +x /run/lumeo
             """
