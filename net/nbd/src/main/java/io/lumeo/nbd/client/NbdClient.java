@@ -320,7 +320,7 @@ public final class NbdClient implements BlockDevice {
     var closed =
         recordFailure(
             new StorageException.Unavailable("the connection to %s is closed".formatted(this)));
-    // Only an idle connection says goodbye: requests that a server does not read may fill the socket.
+    // Only an idle connection says goodbye, because unread requests may have filled the socket.
     if (channel.socket().isOpen() && sendLock.tryLock()) {
       try {
         if (pending.isEmpty()) {
