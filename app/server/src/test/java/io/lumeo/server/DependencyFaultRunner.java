@@ -50,10 +50,6 @@ final class DependencyFaultRunner {
   private static final ComponentSupervisor.Timing TIMING =
       new ComponentSupervisor.Timing(Duration.ofMillis(300), Duration.ofSeconds(3));
 
-  /// Each skip of the clock starts a snapshot and a backup, and most waits are for a timeout
-  /// instead.
-  private static final int POLLS_PER_SKIP = 4;
-
   /// The components that depend on nothing in the table. `DegradedServerIT` breaks the log.
   private static final Set<String> INTERNAL =
       Set.of("supervisor", "alerts without state", "log", "host daemon", "server.json");
@@ -91,7 +87,7 @@ final class DependencyFaultRunner {
       var directory = work.resolve(String.valueOf(runs.size()));
       runs.add(() -> Files.writeString(results.resolve(cell.toString()), run(cell, directory)));
     }
-    try (var threads = Executors.newFixedThreadPool(8)) {
+    try (var threads = Executors.newFixedThreadPool(6)) {
       for (var run : threads.invokeAll(runs)) {
         run.get();
       }
@@ -278,7 +274,6 @@ final class DependencyFaultRunner {
 
     /// The agent's clock runs ahead meanwhile.
     private void until(String event, Callable<Boolean> condition) {
-      var polls = new AtomicLong();
       try {
         Awaitility.await()
             .dontCatchUncaughtExceptions()
@@ -290,9 +285,7 @@ final class DependencyFaultRunner {
               if (condition.call()) {
                 return true;
               }
-              if (polls.getAndIncrement() % POLLS_PER_SKIP == 0) {
-                time.skip(Duration.ofMinutes(1));
-              }
+              time.skip(Duration.ofMinutes(1));
               return false;
             });
       } catch (ConditionTimeoutException e) {
