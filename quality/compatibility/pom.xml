@@ -13,8 +13,6 @@
   <description>Our pools and servers under thin_check, dm-thin, LVM, qemu, libnbd, fio and Prometheus.</description>
   <properties>
     <tests.compiler>${second.compiler}</tests.compiler>
-    <!-- A module's own tests and the unit tests must reach its coverage. -->
-    <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>
     <dependency>

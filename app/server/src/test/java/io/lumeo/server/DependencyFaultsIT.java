@@ -61,9 +61,7 @@ class DependencyFaultsIT {
                 "busybox ifconfig lo up && exec \"$@\"",
                 "sh"));
     command.add(ProcessHandle.current().info().command().orElseThrow());
-    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        .filter(option -> !option.startsWith("-javaagent:")) // coverage probes would slow it down
-        .forEach(command::add);
+    command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
     ExternalTool.of(command)
         .within(TestTimeouts.LONG_JOB)
         .run(
