@@ -22,12 +22,15 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /// Breaks each [dependency][ServerDependency] of a server in every way. Its volume keeps flushing,
 /// the fault is named and clears by itself, policies go on, and the server can be stopped. Needs
 /// root.
 ///
 /// `-Dcells=REGEX` selects cells.
+@Execution(ExecutionMode.CONCURRENT)
 class DependencyFaultsIT {
   /// The settings with a path or an address that need no row.
   private static final Set<String> OTHER_SETTINGS =
