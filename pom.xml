@@ -64,6 +64,7 @@
     <module>operations/audit</module>
     <module>operations/alerts</module>
     <module>operations/reports</module>
+    <module>operations/changes</module>
     <module>operations/agent</module>
     <module>operations/tuning</module>
     <module>operations/accounts</module>
@@ -93,6 +94,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <record-builder.version>53</record-builder.version>
     <picocli.version>4.7.7</picocli.version>
+    <jackson-annotations.version>2.23</jackson-annotations.version>
     <jackson.version>3.3.1</jackson.version>
     <helidon.version>4.5.5</helidon.version>
     <!-- The version that the AWS SDK uses. -->
@@ -110,6 +112,7 @@
     <angus-mail.version>2.0.5</angus-mail.version>
     <password4j.version>1.8.4</password4j.version>
     <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
+    <oauth2-oidc-sdk.version>11.39</oauth2-oidc-sdk.version>
     <ratis.version>3.3.0</ratis.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
@@ -168,11 +171,12 @@
     <tests.pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</tests.pages>
     <!-- Overrides JUnit's temporary directory factory. Use io.lumeo.testing.TmpfsTempDirFactory for tests that sync often. -->
     <tempdir.factory/>
-    <!-- Shared by Surefire and Failsafe. The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
+    <!-- Shared by Surefire and Failsafe, whose JVMs load too many classes to verify them again. The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
     <tests.jvm>
       --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
       --add-exports=java.base/sun.nio.ch=ALL-UNNAMED
       -XX:+EnableDynamicAgentLoading -XX:+UseSerialGC ${tests.compiler} ${tests.pages} -ea
+      -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
       -Dlumeo.passwordCost=4 -Dlumeo.scryptCost=4 "-Dlumeo.root=${maven.multiModuleProjectDirectory}"
       -Djunit.jupiter.tempdir.factory.default=${tempdir.factory}
       -Djunit.jupiter.extensions.autodetection.enabled=true
@@ -208,6 +212,11 @@
         <version>${jackson.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>${jackson-annotations.version}</version>
+      </dependency>
+      <dependency>
         <groupId>io.helidon.webserver</groupId>
         <artifactId>helidon-webserver</artifactId>
         <version>${helidon.version}</version>
@@ -226,6 +235,11 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus-jose-jwt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>oauth2-oidc-sdk</artifactId>
+        <version>${oauth2-oidc-sdk.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>
@@ -564,6 +578,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>service</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>changes</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

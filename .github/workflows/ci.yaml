@@ -44,4 +44,4 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: ./dev check
+      - run: .ci/run

@@ -29,15 +29,6 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-  <build>
-    <resources>
-      <resource>
-        <!-- version.txt takes the version from here. -->
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
-  </build>
   <profiles>
     <profile>
       <id>tests</id>
@@ -53,12 +44,6 @@
           <artifactId>lvm</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <!-- The simulated host needs it. -->
-          <groupId>tools.jackson.core</groupId>
-          <artifactId>jackson-databind</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

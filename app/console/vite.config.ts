@@ -12,9 +12,10 @@ export default defineConfig({
     outDir: '../../../target/classes/io/lumeo/console',
     emptyOutDir: true,
     assetsInlineLimit: 0, // what is inline the content security policy refuses
-    chunkSizeWarningLimit: 650, // kB; the console is one bundle
+    chunkSizeWarningLimit: 700, // kB; the console is one bundle
     license: { fileName: 'licenses.txt' },
     modulePreload: { polyfill: false },
+    rolldownOptions: { checks: { moduleLevelDirective: false } }, // "use client" matters only to server rendering
     target: 'es2023',
   },
   server: { proxy: { '/api/v1': proxy, '/metrics': proxy, '/health': proxy } },

@@ -7,7 +7,8 @@ const ORDER = ['pages', 'hostile', 'remedies', 'jobs', 'storage', 'third', 'back
 
 class InOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const place = ({ moduleId }: TestSpecification): number => ORDER.findIndex((name) => moduleId.endsWith(`/${name}.test.ts`));
+    const place = ({ moduleId }: TestSpecification): number =>
+      ORDER.findIndex((name) => moduleId.endsWith(`/${name}.test.ts`));
     return files.toSorted((a, b) => place(a) - place(b));
   }
 }

@@ -14,4 +14,10 @@
   <properties>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
+  <dependencies>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-annotations</artifactId>
+    </dependency>
+  </dependencies>
 </project>

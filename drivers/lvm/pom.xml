@@ -38,11 +38,6 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>testing</artifactId>
       <scope>test</scope>

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>agent</artifactId>
-  <description>The change pipeline, and the daemon that runs policies and monitors systems.</description>
+  <description>The daemon that runs policies and monitors systems.</description>
   <properties>
     <annotation.processing>full</annotation.processing>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
@@ -64,6 +64,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>changes</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>alerts</artifactId>
     </dependency>
     <dependency>
@@ -108,12 +112,6 @@
           <artifactId>lvm</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <!-- The simulated host needs it. -->
-          <groupId>tools.jackson.core</groupId>
-          <artifactId>jackson-databind</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

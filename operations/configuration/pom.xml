@@ -33,11 +33,6 @@
       <groupId>org.snakeyaml</groupId>
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
-    <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-      <scope>test</scope>
-    </dependency>
     <!-- The published schema and the example have the kind that it provides. -->
     <dependency>
       <groupId>io.lumeo</groupId>

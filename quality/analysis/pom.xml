@@ -63,6 +63,13 @@
       <groupId>org.jetbrains.lincheck</groupId>
       <artifactId>lincheck</artifactId>
       <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <!-- The server has another version, and the sources do not use it. -->
+          <groupId>org.ow2.asm</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
@@ -72,6 +79,13 @@
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>lvm</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>changes</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

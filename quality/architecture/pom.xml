@@ -55,6 +55,11 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>changes</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>agent</artifactId>
       <scope>test</scope>
     </dependency>

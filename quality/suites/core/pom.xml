@@ -260,6 +260,12 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>changes</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>agent</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
@@ -328,6 +334,11 @@
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>driver</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>changes</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

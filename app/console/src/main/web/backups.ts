@@ -11,7 +11,8 @@ export type Stored = Backup & { repository: string };
 /** The backups of one volume, newest first. They share a history, which survives renaming and recovery. */
 export type History = [Stored, ...Stored[]];
 
-export const backupPath = ({ repository, shortId }: Pick<Stored, 'repository' | 'shortId'>): string => to('repositories', repository, 'backups', shortId);
+export const backupPath = ({ repository, shortId }: Pick<Stored, 'repository' | 'shortId'>): string =>
+  to('repositories', repository, 'backups', shortId);
 
 export const isBackupTask = ({ object }: Task): boolean => object.startsWith('repositories/');
 
@@ -30,7 +31,8 @@ export function historiesOf(repository: string, backups: Backup[]): History[] {
   return [...histories.values()].toSorted(([a], [b]) => a.volume.localeCompare(b.volume));
 }
 
-export const belongsTo = (history: History, { uuid }: Volume): boolean => history.some(({ volumeUuid }) => volumeUuid === uuid);
+export const belongsTo = (history: History, { uuid }: Volume): boolean =>
+  history.some(({ volumeUuid }) => volumeUuid === uuid);
 
 /** Loads one repository or all. One that is unavailable does not hide the others. */
 export function useRepositories(only?: string) {
@@ -50,7 +52,9 @@ export type LoadedRepository = NonNullable<ReturnType<typeof useRepositories>['d
 
 /** A listing reads the repository, so it is repeated only when a task has ended or a policy has made a backup. */
 function useReloadAfterBackups(): void {
-  const ended = useResource<Task[]>('/tasks').data?.filter(isBackupTask).map(({ endedAt }) => endedAt);
+  const ended = useResource<Task[]>('/tasks')
+    .data?.filter(isBackupTask)
+    .map(({ endedAt }) => endedAt);
   const backedUp = useStorage('volumes').data?.map(({ backedUpAt }) => backedUpAt);
   const version = ended && backedUp && [...ended, ...backedUp].join('');
   const seen = useRef(version);

@@ -8,7 +8,9 @@ import { grouped } from './grouped.ts';
 /** Groups the datanodes by zone, sorted by zone name. */
 export function zonesOf<T extends Pick<ClusterNode, 'role' | 'zone'>>(nodes: T[]): [string, T[]][] {
   const datanodes = nodes.filter(({ role }) => role === 'datanode');
-  return [...grouped(datanodes, ({ zone }) => zone ?? '')].toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
+  return [...grouped(datanodes, ({ zone }) => zone ?? '')].toSorted(([a], [b]) =>
+    a.localeCompare(b, 'en', { numeric: true }),
+  );
 }
 
 /** The alerts about a node or one of its disks, which are named `node/disk`. */
@@ -23,12 +25,17 @@ export function withoutAlert<T extends Pick<ProblemView, 'code' | 'subject'>>(
   alerts: { object: string; problem: { code: string } }[],
 ): T[] {
   return problems.filter(
-    ({ code, subject }) => !alerts.some(({ object, problem }) => problem.code === alertCodes[code] && [subject, 'pool'].includes(object)),
+    ({ code, subject }) =>
+      !alerts.some(({ object, problem }) => problem.code === alertCodes[code] && [subject, 'pool'].includes(object)),
   );
 }
 
 /** Returns the effect of a disk failure on a volume. */
-export function outcomeOf({ extents, onlyReplicas, repairable }: Omit<DiskLoss, 'node' | 'disk'>): 'lost' | 'untouched' | 'repaired' | 'degraded' {
+export function outcomeOf({
+  extents,
+  onlyReplicas,
+  repairable,
+}: Omit<DiskLoss, 'node' | 'disk'>): 'lost' | 'untouched' | 'repaired' | 'degraded' {
   if (onlyReplicas > 0) {
     return 'lost';
   }

@@ -25,7 +25,7 @@ import { Action } from './components/action.tsx';
 import { Opener } from './components/dialog.tsx';
 import { Boundary, Empty, Page } from './components/page.tsx';
 import { StartedTask } from './components/task.tsx';
-import { titleOf } from './problem-text.ts';
+import { titleOf } from './server-text.ts';
 import { Link, to, useAddress } from './router.tsx';
 import { SessionGate, useActorLabel, useSession } from './session.tsx';
 import { chooseLanguage, chooseTheme, useLanguage, useTheme } from './settings.ts';
@@ -55,13 +55,33 @@ const PAGES: Record<keyof Messages['pages'] | 'clusters', (rest: string[]) => Re
   overview: () => <OverviewPage />,
   alerts: () => <AlertsPage />,
   volumes: ([system, id, part, ...place]) =>
-    !system || !id ? <VolumesPage /> : part === 'history' ? <FileHistoryPage system={system} id={id} place={place} /> : <VolumePage what="volumes" system={system} id={id} />,
+    !system || !id ? (
+      <VolumesPage />
+    ) : part === 'history' ? (
+      <FileHistoryPage system={system} id={id} place={place} />
+    ) : (
+      <VolumePage what="volumes" system={system} id={id} />
+    ),
   snapshots: ([system, id, part, ...place]) =>
-    !system || !id ? <SnapshotsPage /> : part === 'files' ? <SnapshotFilesPage system={system} id={id} place={place} /> : <VolumePage what="snapshots" system={system} id={id} />,
-  backups: ([name, id, ...place]) => (!name ? <BackupsPage /> : id ? <BackupFilesPage repository={name} id={id} place={place} /> : <RepositoryPage name={name} />),
+    !system || !id ? (
+      <SnapshotsPage />
+    ) : part === 'files' ? (
+      <SnapshotFilesPage system={system} id={id} place={place} />
+    ) : (
+      <VolumePage what="snapshots" system={system} id={id} />
+    ),
+  backups: ([name, id, ...place]) =>
+    !name ? (
+      <BackupsPage />
+    ) : id ? (
+      <BackupFilesPage repository={name} id={id} place={place} />
+    ) : (
+      <RepositoryPage name={name} />
+    ),
   pools: ([system, id]) => (system && id ? <PoolPage system={system} id={id} /> : <PoolsPage />),
   hosts: ([name]) => (name ? <HostPage name={name} /> : <HostsPage />),
-  clusters: ([name, tab = 'status', prefix = '']) => (name ? <ClusterPage system={name} tab={tab} prefix={prefix} /> : <HostsPage />),
+  clusters: ([name, tab = 'status', prefix = '']) =>
+    name ? <ClusterPage system={name} tab={tab} prefix={prefix} /> : <HostsPage />,
   trash: () => <TrashPage />,
   policies: ([id]) => (id === undefined ? <PoliciesPage /> : <PolicyPage key={id} id={id} />),
   tasks: () => <TasksPage />,
@@ -126,9 +146,7 @@ function Shell() {
         <Boundary instead={null}>
           <Faults />
         </Boundary>
-        <Boundary key={[first, ...rest].join('/')}>
-          {page ? page(rest) : <NoSuchPage />}
-        </Boundary>
+        <Boundary key={[first, ...rest].join('/')}>{page ? page(rest) : <NoSuchPage />}</Boundary>
       </main>
       <Boundary instead={null}>
         <StartedTask />
@@ -182,21 +200,35 @@ function Person() {
   return (
     <div className="person">
       <div className="choices">
-        <select aria-label={t.settings.light} value={light} onChange={(event) => chooseTheme(event.target.value as typeof light)}>
+        <select
+          aria-label={t.settings.light}
+          value={light}
+          onChange={(event) => chooseTheme(event.target.value as typeof light)}
+        >
           <option value="system">{t.settings.lights.system}</option>
           <option value="light">{t.settings.lights.light}</option>
           <option value="dark">{t.settings.lights.dark}</option>
         </select>
-        <select aria-label={t.settings.language} value={language} onChange={(event) => chooseLanguage(event.target.value as typeof language)}>
+        <select
+          aria-label={t.settings.language}
+          value={language}
+          onChange={(event) => chooseLanguage(event.target.value as typeof language)}
+        >
           <option value="en">English</option>
           <option value="zh-CN">简体中文</option>
         </select>
       </div>
       <p>
-        <strong>{session.user === OWNER ? actorLabel(session.owner.actor) : session.user}</strong> <span>{t.roles[session.role]}</span>
+        <strong>{session.user === OWNER ? actorLabel(session.owner.actor) : session.user}</strong>{' '}
+        <span>{t.roles[session.role]}</span>
       </p>
       {session.user !== OWNER && (
-        <Opener label={t.password.change} style="plain" needs="viewer" dialog={(onClose) => <ChangePassword onClose={onClose} />} />
+        <Opener
+          label={t.password.change}
+          style="plain"
+          needs="viewer"
+          dialog={(onClose) => <ChangePassword onClose={onClose} />}
+        />
       )}
       <Action label={t.signOut} style="plain" onDo={leave} />
       <small>Lumeo {session.version}</small>

@@ -18,17 +18,24 @@ export function bytes(size: number | null | undefined): string {
   return `${size < 0 ? '−' : ''}${Math.floor(value * scale) / scale} ${UNITS[unit]}`;
 }
 
-const SIZE = /^\s*(\d+(?:[.,]\d+)?)\s*(?:([kmgtpe])i?)?b?\s*$/i;
+const SIZE = /^\s*(\d+(?:\.\d+)?)\s*(b|s|([kmgtpe])i?b?)?\s*$/i;
+const SECTOR = 512;
+const PAGE = 4096;
 
-/** Parses a size such as `10G`, `1.5 TiB` or `512 MB`. Units are powers of 1024, as everywhere in Lumeo. */
+/** Parses a size such as `10G`, `1.2 GiB` or `512 MB` by the rule of the server's `UnitFormat.parseSize`. */
 export function parseBytes(text: string): number | null {
-  const found = SIZE.exec(text);
-  if (!found) {
-    return null;
-  }
-  const power = ' kmgtpe'.indexOf((found[2] ?? '').toLowerCase() || ' ');
-  const size = Math.round(Number((found[1] ?? '').replace(',', '.')) * 1024 ** power);
-  return Number.isSafeInteger(size) ? size : null;
+  const [, number, unit, prefix] = SIZE.exec(text) ?? [];
+  const power = prefix ? 'kmgtpe'.indexOf(prefix.toLowerCase()) + 1 : 0;
+  const exact = Number(number) * (unit?.toLowerCase() === 's' ? SECTOR : 1024 ** power);
+  const size = power === 0 ? exact : power === 1 ? Math.ceil(exact) : Math.ceil(exact / PAGE) * PAGE;
+  const needsUnit = !unit && size < 2 ** 16 && size % PAGE !== 0 && ![512, 1024, 2048].includes(size);
+  return Number.isSafeInteger(size) && !needsUnit ? size : null;
+}
+
+/** Parses bytes per second: a size with or without `/s`, but not `100Mb/s`, which is in bits. */
+export function parseRate(text: string): number | null {
+  const size = text.trim().replace(/\/s$/, '');
+  return /[KMGT]i?b$/.test(size) ? null : parseBytes(size);
 }
 
 /** Formats a percentage without rounding small values to 0% or nearly full ones to 100%. */
@@ -48,7 +55,12 @@ export function latency(seconds: number | null | undefined): string {
   if (seconds === null || seconds === undefined) {
     return '–';
   }
-  const [value, unit] = seconds === 0 || seconds >= 0.9995 ? [seconds, 's'] : seconds >= 0.0009995 ? [seconds * 1e3, 'ms'] : [seconds * 1e6, 'µs'];
+  const [value, unit] =
+    seconds === 0 || seconds >= 0.9995
+      ? [seconds, 's']
+      : seconds >= 0.0009995
+        ? [seconds * 1e3, 'ms']
+        : [seconds * 1e6, 'µs'];
   return `${Number(value.toPrecision(3))} ${unit}`;
 }
 

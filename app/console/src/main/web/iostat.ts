@@ -32,12 +32,15 @@ export interface Load {
 
 export function loadOf({ read, write, flush, oldestPendingSeconds }: IoRow): Load {
   const all = [read, write, flush].filter((each) => each !== null);
-  const sum = (figure: (each: (typeof all)[number]) => number): number => all.reduce((total, each) => total + figure(each), 0);
+  const sum = (figure: (each: (typeof all)[number]) => number): number =>
+    all.reduce((total, each) => total + figure(each), 0);
   const iops = sum((each) => each.perSecond ?? 0);
   return {
     iops: all.some((each) => each.perSecond !== null) ? iops : null,
     bytesPerSecond: sum((each) => each.bytesPerSecond),
-    latency: all.some((each) => each.meanSeconds !== null) ? sum((each) => (each.perSecond ?? 0) * (each.meanSeconds ?? 0)) / iops : null,
+    latency: all.some((each) => each.meanSeconds !== null)
+      ? sum((each) => (each.perSecond ?? 0) * (each.meanSeconds ?? 0)) / iops
+      : null,
     stall: (oldestPendingSeconds ?? 0) >= STALL_SECONDS ? oldestPendingSeconds : null,
   };
 }

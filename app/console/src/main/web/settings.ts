@@ -21,7 +21,9 @@ function write(key: string, value: string): void {
   }
 }
 
-const language = store<Language>((read('language') as Language | null) ?? (navigator.language.startsWith('zh') ? 'zh-CN' : 'en'));
+const language = store<Language>(
+  (read('language') as Language | null) ?? (navigator.language.startsWith('zh') ? 'zh-CN' : 'en'),
+);
 const light = store<Theme>((read('light') as Theme | null) ?? 'system');
 
 export const useLanguage = language.useValue;

@@ -31,8 +31,22 @@ export function SignIn({ enter, problem }: SignInProps) {
         <Mark />
         <h1>{t.signIn.title}</h1>
         {failure}
-        <TextField label={t.signIn.user} autoComplete="username" autoCapitalize="none" required value={user} onChange={setUser} />
-        <TextField label={t.signIn.password} type="password" autoComplete="current-password" required value={password} onChange={setPassword} />
+        <TextField
+          label={t.signIn.user}
+          autoComplete="username"
+          autoCapitalize="none"
+          required
+          value={user}
+          onChange={setUser}
+        />
+        <TextField
+          label={t.signIn.password}
+          type="password"
+          autoComplete="current-password"
+          required
+          value={password}
+          onChange={setPassword}
+        />
         <button type="submit" className="primary" disabled={isBusy}>
           {isBusy ? t.working : t.signIn.action}
         </button>

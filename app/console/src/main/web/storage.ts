@@ -36,7 +36,10 @@ export function pageOf(volume: Located<Volume>): string {
 export function useStorage<K extends keyof Collections>(what: K, only?: string): Resource<Located<Collections[K]>[]> {
   const systems = useResource<System[]>('/systems');
   const names = useMemo(
-    () => systems.data?.filter(({ name, lastSeenAt }) => lastSeenAt !== null && (only ?? name) === name).map(({ name }) => name),
+    () =>
+      systems.data
+        ?.filter(({ name, lastSeenAt }) => lastSeenAt !== null && (only ?? name) === name)
+        .map(({ name }) => name),
     [systems.data, only],
   );
   const lists = useResources<Collections[K][]>(names?.map((name) => at(name, what)) ?? []);
@@ -75,7 +78,11 @@ export function useSystemLabel(): (system: string) => string {
   return (system) => (systems ? (systems.find(({ name }) => name === system)?.address ?? system) : '…');
 }
 
-export function addressOf(systems: Pick<System, 'name' | 'address' | 'served'>[], system: string, path: string): string {
+export function addressOf(
+  systems: Pick<System, 'name' | 'address' | 'served'>[],
+  system: string,
+  path: string,
+): string {
   const found = systems.find(({ name }) => name === system);
   return systems.length === 1 && found?.served ? path : `${found?.address ?? system}:${path}`;
 }

@@ -55,7 +55,10 @@ export async function createVolume(name: string, sizeBytes: number): Promise<voi
  */
 export async function addHost(name: string, fields: string, more = ''): Promise<() => Promise<void>> {
   const { text } = await api<Configuration>('GET', '/configuration');
-  await api('PUT', '/configuration', { text: text.replace(/^hosts: \[/m, `hosts: [{name: ${name}, ${fields}}, `) + more, comment: `add ${name}` });
+  await api('PUT', '/configuration', {
+    text: text.replace(/^hosts: \[/m, `hosts: [{name: ${name}, ${fields}}, `) + more,
+    comment: `add ${name}`,
+  });
   while ((await api<System[]>('GET', '/systems')).find((system) => system.name === name)?.state !== 'ok') {
     await setTimeout(100);
   }
@@ -65,7 +68,9 @@ export async function addHost(name: string, fields: string, more = ''): Promise<
 /** Speaks NBD to a volume, as a virtual machine does. Returns when the server has seen the client go. */
 export async function nbd(volume: string, command: string): Promise<string> {
   const look = (): Promise<Volume & { isOpen: boolean }> => api('GET', `${LOCAL}/volumes/${volume}`);
-  const output = execFileSync('qemu-io', ['-f', 'raw', '-c', command, (await look()).address ?? ''], { encoding: 'utf8' });
+  const output = execFileSync('qemu-io', ['-f', 'raw', '-c', command, (await look()).address ?? ''], {
+    encoding: 'utf8',
+  });
   while ((await look()).isOpen) {
     await setTimeout(50);
   }

@@ -15,7 +15,8 @@ const vault = join(directory, 'vault');
 const LETTER = '<script>hacked=1</script>';
 const NAME = '合同 #1 + 50% & more.html';
 
-const addressOf = async (volume: string): Promise<string> => (await api<Volume>('GET', `${LOCAL}/volumes/${volume}`)).address ?? '';
+const addressOf = async (volume: string): Promise<string> =>
+  (await api<Volume>('GET', `${LOCAL}/volumes/${volume}`)).address ?? '';
 
 beforeAll(async () => {
   const files = join(directory, 'files');
@@ -37,7 +38,12 @@ async function inspect(visit: Visit, name: string): Promise<void> {
   await visit.settled();
   const pictures = process.env['LUMEO_PICTURES'];
   if (pictures) {
-    await visit.page.getByText(vault).evaluateAll((all, real) => all.forEach((one) => (one.textContent = one.textContent.replace(real, '/mnt/backup'))), vault);
+    await visit.page
+      .getByText(vault)
+      .evaluateAll(
+        (all, real) => all.forEach((one) => (one.textContent = one.textContent.replace(real, '/mnt/backup'))),
+        vault,
+      );
     await visit.page.screenshot({ path: join(pictures, `${name}.png`) });
   }
   expect(await visit.barriers()).toEqual([]);
@@ -68,9 +74,14 @@ test('an operator backs up and verifies a volume, but cannot read or delete the 
 
 test('an operator finds and repairs a damaged sector, but cannot accept it', async ({ browser }) => {
   const { uuid, poolUuid } = await api<Volume>('GET', `${LOCAL}/volumes/office`);
-  const { mappings } = await api<Schemas['MappingPage']>('POST', `${LOCAL}/inventory/${uuid}/mappings`, { offset: 0, lengthBytes: 512 });
+  const { mappings } = await api<Schemas['MappingPage']>('POST', `${LOCAL}/inventory/${uuid}/mappings`, {
+    offset: 0,
+    lengthBytes: 512,
+  });
   const data = join(poolDirectory, 'pool.data');
-  execFileSync('dd', [`of=${data}`, 'bs=1', `seek=${mappings[0]?.dataOffset}`, 'conv=notrunc', 'status=none'], { input: 'rot' });
+  execFileSync('dd', [`of=${data}`, 'bs=1', `seek=${mappings[0]?.dataOffset}`, 'conv=notrunc', 'status=none'], {
+    input: 'rot',
+  });
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   await visit.go(`/pools/local/${poolUuid}`);
@@ -85,12 +96,15 @@ test('an operator finds and repairs a damaged sector, but cannot accept it', asy
 test('files and directories are downloaded from a backup and a snapshot', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
   const { page } = visit;
-  const save = async (name: string) => (await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name }).click()]))[0];
+  const save = async (name: string) =>
+    (await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name }).click()]))[0];
   for (const start of ['/snapshots/local/office-monday', '/backups/vault']) {
     await visit.go(start);
     await page.getByRole('link', { name: /^Browse files/ }).click();
     const archive = await save('Download as tar: letters');
-    expect(execFileSync('tar', ['-tvf', await archive.path()], { encoding: 'utf8' })).toContain('passwd -> /etc/passwd');
+    expect(execFileSync('tar', ['-tvf', await archive.path()], { encoding: 'utf8' })).toContain(
+      'passwd -> /etc/passwd',
+    );
     await page.getByRole('link', { name: 'letters/' }).click();
     const file = await save(`Download: ${NAME}`);
     expect(file.suggestedFilename()).toBe(NAME);
@@ -101,7 +115,9 @@ test('files and directories are downloaded from a backup and a snapshot', async 
   await visit.end();
 });
 
-test('the history of a file is shown from the browser and by a search, and snapshots are compared', async ({ browser }) => {
+test('the history of a file is shown from the browser and by a search, and snapshots are compared', async ({
+  browser,
+}) => {
   const visit = await Visit.signedIn(browser, 'administrator');
   const { page } = visit;
   await visit.go('/snapshots/local/office-monday/files/-/letters');
@@ -117,13 +133,23 @@ test('the history of a file is shown from the browser and by a search, and snaps
   await page.getByRole('button', { name: 'Search' }).click();
   await link.waitFor();
   await inspect(visit, 'file-history');
-  expect(await api('GET', `${LOCAL}/snapshots/office-monday/file-changes?since=office-monday`)).toEqual({ changes: [], truncated: false });
+  expect(await api('GET', `${LOCAL}/snapshots/office-monday/file-changes?since=office-monday`)).toEqual({
+    changes: [],
+    truncated: false,
+  });
   await visit.end();
 });
 
-test.for(['files?path=/etc', 'files?path=/etc/.', 'files?path=/..', 'content?path=/etc/', 'content?path=/etc/passwd', 'content?path=/letters/passwd', 'content?path=/pipe'])(
-  '%s does not reach the server',
-  (request) => expect(api('GET', `${LOCAL}/snapshots/office-monday/${request}`)).rejects.toThrow(': 400 '),
+test.for([
+  'files?path=/etc',
+  'files?path=/etc/.',
+  'files?path=/..',
+  'content?path=/etc/',
+  'content?path=/etc/passwd',
+  'content?path=/letters/passwd',
+  'content?path=/pipe',
+])('%s does not reach the server', (request) =>
+  expect(api('GET', `${LOCAL}/snapshots/office-monday/${request}`)).rejects.toThrow(': 400 '),
 );
 
 test('a backup is restored; damage and a missing disk are shown; and everything is removed', async ({ browser }) => {
@@ -155,12 +181,12 @@ test('a backup is restored; damage and a missing disk are shown; and everything 
   await page.getByText('No repository yet').waitFor();
 
   await page.getByRole('button', { name: 'Add repository' }).click();
-  for (const [label, value] of Object.entries({ Name: 'disk', Address: vault, Password: PASSWORD, 'Repeat the password': PASSWORD })) {
+  for (const [label, value] of Object.entries({ Name: 'disk', Address: vault })) {
     await page.getByLabel(label, { exact: true }).fill(value);
   }
-  await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByRole('dialog').getByText(/gives access to the host/).waitFor();
-  await visit.end(/40[34] \(/);
+  await page.getByRole('dialog').getByText(`backup init disk ${vault}`).waitFor();
+  expect(await page.getByRole('button', { name: 'Save' }).isDisabled()).toBe(true);
+  await visit.end(/404 \(/);
 });
 
 test('a policy is refused a repository inside its pool', async ({ browser }) => {
@@ -180,7 +206,9 @@ test('a policy is refused a repository inside its pool', async ({ browser }) => 
   await api('DELETE', '/repositories/inside');
 });
 
-test('the backups of a policy are set up on its page, and show in the overview, the tasks and the audit log', async ({ browser }) => {
+test('the backups of a policy are set up on its page, and show in the overview, the tasks and the audit log', async ({
+  browser,
+}) => {
   await api('POST', '/repositories', { name: 'usb', address: join(directory, 'usb'), password: PASSWORD });
   await api('POST', '/policies', { id: 'office', volumes: ['local:office'], schedule: '0 0 29 2 *', keep: 2 });
   const visit = await Visit.signedIn(browser, 'administrator');

@@ -9,9 +9,7 @@ const MARKUP = `<img src=x onerror="hacked=1"><script>hacked=2</script>'"&amp;`;
 
 /** Whether markup of others became part of the page, or ran. */
 async function isObeyed({ page }: Visit): Promise<boolean> {
-  return page.evaluate(
-    () => 'hacked' in globalThis || document.querySelector('[onerror], body script') !== null,
-  );
+  return page.evaluate(() => 'hacked' in globalThis || document.querySelector('[onerror], body script') !== null);
 }
 
 test('what people can write anywhere stays text on every page and in reports', async ({ browser }) => {
@@ -77,7 +75,10 @@ for (const [what, words, looked, least] of [
     const visit = await Visit.signedIn(browser, 'administrator');
     await visit.page.route('**/api/v1/**', async (route) => {
       // The pages ask for a system by the name that they were told.
-      const url = route.request().url().replace(/(?<=\/systems\/local)[^/]+/, '');
+      const url = route
+        .request()
+        .url()
+        .replace(/(?<=\/systems\/local)[^/]+/, '');
       if (route.request().method() !== 'GET' || /\/(events|session)$/.test(url)) {
         return route.continue({ url });
       }

@@ -9,7 +9,9 @@ import { DESK, Visit, test } from './visit.ts';
 
 /** What people come for, done as they do it. */
 
-test('whoever closes a dialog is where it was opened, and whoever comes next sees nothing of what was there', async ({ browser }) => {
+test('whoever closes a dialog is where it was opened, and whoever comes next sees nothing of what was there', async ({
+  browser,
+}) => {
   const visit = await Visit.signedIn(browser, 'administrator');
   const { page } = visit;
   await visit.go('/settings/tokens');
@@ -25,9 +27,8 @@ test('whoever closes a dialog is where it was opened, and whoever comes next see
   });
   await visit.signIn('viewer');
   await visit.go('/settings/configuration');
-  await page.locator('main .failure').first().waitFor();
+  await page.locator('main .empty').waitFor();
   expect(await page.locator('.editor').count()).toBe(0);
-  visit.forgive(/403 \(/);
   await visit.end();
 });
 
@@ -78,9 +79,9 @@ test('a policy is edited, and its next runs are seen before it is saved', async 
   await page.getByLabel('Time zone').fill('Asia/Tokyo');
   await page.getByLabel('Cron expression').fill('30 4 * * *');
   const runs = page.locator('.runs li');
-  await expect.poll(async () => runs.allTextContents()).toSatisfy(
-    (texts: string[]) => texts.length === 10 && texts.every((text) => text.includes('04:30')),
-  );
+  await expect
+    .poll(async () => runs.allTextContents())
+    .toSatisfy((texts: string[]) => texts.length === 10 && texts.every((text) => text.includes('04:30')));
   await page.locator('.day.kept').last().click();
   await page.locator('.kept-of-day li').first().waitFor();
 
@@ -89,7 +90,10 @@ test('a policy is edited, and its next runs are seen before it is saved', async 
   await visit.go('/settings/configuration');
   expect(await page.locator('.editor').inputValue()).toContain('30 4 * * *');
 
-  await page.getByRole('button', { name: /^What changed: / }).nth(1).click();
+  await page
+    .getByRole('button', { name: /^What changed: / })
+    .nth(1)
+    .click();
   await page.locator('dialog .removed', { hasText: '30 4 * * *' }).waitFor();
   await visit.change(page.getByRole('button', { name: 'Roll back to this version' }));
   await expect.poll(async () => page.locator('.editor').inputValue()).toContain('schedule: 0 3 * * *');
@@ -117,7 +121,9 @@ test('a volume is snapshotted hourly, and that is paused, resumed and removed', 
   await visit.end();
 });
 
-test('a snapshot is held in a name, and what was done is found in a record that nobody has changed', async ({ browser }) => {
+test('a snapshot is held in a name, and what was done is found in a record that nobody has changed', async ({
+  browser,
+}) => {
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   await visit.go('/snapshots/local/db-monday');
@@ -135,7 +141,9 @@ test('a snapshot is held in a name, and what was done is found in a record that 
   await visit.end();
 });
 
-test('a snapshot with a file system is proven to be readable, which can be stopped, gives a file back, and the map shows where it lies', async ({ browser }) => {
+test('a snapshot with a file system is proven to be readable, which can be stopped, gives a file back, and the map shows where it lies', async ({
+  browser,
+}) => {
   await createVolume('papers', 64 * 2 ** 20);
   const directory = mkdtempSync(join(tmpdir(), 'papers-'));
   const image = join(directory, 'ext4');
@@ -154,13 +162,16 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   const { page } = visit;
   await visit.go('/snapshots/local/papers-monday');
   await page.getByRole('button', { name: 'Verify', exact: true }).click();
-  await page.getByRole('status').getByText(/papers-monday can be read/).waitFor();
+  await page
+    .getByRole('status')
+    .getByText(/papers-monday can be read/)
+    .waitFor();
 
   await page.getByRole('button', { name: 'Restore a file' }).click();
   await page.getByLabel('Path of the file').fill('/out');
   await page.getByRole('button', { name: 'Download' }).click();
   await page.getByRole('dialog').getByText('file not found').waitFor(); // a link never leads to a file of the server
-  visit.forgive(/422 \(/);
+  visit.forgive(/404 \(/);
   await page.getByLabel('Path of the file').fill('/a letter.html');
   const [download] = await Promise.all([page.waitForEvent('download'), visit.confirm('Download')]);
   expect(download.suggestedFilename()).toBe('a letter.html');
@@ -183,7 +194,9 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
     new MutationObserver(stop).observe(document.body, { childList: true, subtree: true });
   });
   const verify = async (): Promise<string> => {
-    const { id } = await api<Task>('POST', `/systems/local/snapshots/${papers}/verify`, undefined, { Prefer: 'respond-async' });
+    const { id } = await api<Task>('POST', `/systems/local/snapshots/${papers}/verify`, undefined, {
+      Prefer: 'respond-async',
+    });
     const state = async (): Promise<string> => (await api<Task>('GET', `/tasks/${id}`)).state;
     await expect.poll(state).not.toBe('running');
     return state();
@@ -202,22 +215,23 @@ test('what the pool will hold is drawn as a band, and told in words', async ({ b
   await visit.go('/pools/local/pool');
   const chart = visit.page.getByRole('img', { name: /: between [\d.]+ [KMG]iB and [\d.]+ [KMG]iB on / });
   await chart.waitFor();
-  const shareOfBand = () => chart.locator('canvas').evaluate((canvas: HTMLCanvasElement) => {
-    const sample = new OffscreenCanvas(1, 1).getContext('2d');
-    const drawn = canvas.getContext('2d');
-    if (!sample || !drawn) {
-      throw new Error('nothing can be drawn here');
-    }
-    sample.fillStyle = getComputedStyle(canvas).getPropertyValue('--band');
-    sample.fillRect(0, 0, 1, 1);
-    const band = sample.getImageData(0, 0, 1, 1).data.join();
-    const { data } = drawn.getImageData(0, 0, canvas.width, canvas.height);
-    let count = 0;
-    for (let at = 0; at < data.length; at += 4) {
-      count += data.slice(at, at + 4).join() === band ? 1 : 0;
-    }
-    return count / (canvas.width * canvas.height);
-  });
+  const shareOfBand = () =>
+    chart.locator('canvas').evaluate((canvas: HTMLCanvasElement) => {
+      const sample = new OffscreenCanvas(1, 1).getContext('2d');
+      const drawn = canvas.getContext('2d');
+      if (!sample || !drawn) {
+        throw new Error('nothing can be drawn here');
+      }
+      sample.fillStyle = getComputedStyle(canvas).getPropertyValue('--band');
+      sample.fillRect(0, 0, 1, 1);
+      const band = sample.getImageData(0, 0, 1, 1).data.join();
+      const { data } = drawn.getImageData(0, 0, canvas.width, canvas.height);
+      let count = 0;
+      for (let at = 0; at < data.length; at += 4) {
+        count += data.slice(at, at + 4).join() === band ? 1 : 0;
+      }
+      return count / (canvas.width * canvas.height);
+    });
   // It has its name before it is drawn.
   await expect.poll(shareOfBand, { message: 'the part of the chart that is band' }).toBeGreaterThan(0.001);
   await visit.end();
@@ -297,7 +311,9 @@ test("the server's own user has one name in the menu, the tasks and the audit lo
   const { username, uid } = userInfo();
   const person = `${username} (uid:${String(uid)})`;
   await api('POST', '/reports', { days: 1 }, { Prefer: 'respond-async' });
-  await visit.page.route('**/api/v1/session', async (route) => route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), user: 'owner' } }));
+  await visit.page.route('**/api/v1/session', async (route) =>
+    route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), user: 'owner' } }),
+  );
   for (const address of ['/tasks', '/audit']) {
     await visit.page.goto(address);
     await visit.page.locator('.person').getByText(person).waitFor();

@@ -25,7 +25,9 @@ test('every page can be read and used by everybody', async ({ browser }) => {
   for (const [name, address] of Object.entries(PAGES)) {
     await visit.go(address);
     if (name !== 'configuration') {
-      expect(await visit.page.locator('body').innerText(), `${name} shows the pool's stored name`).not.toMatch(/\blocal\b/);
+      expect(await visit.page.locator('body').innerText(), `${name} shows the pool's stored name`).not.toMatch(
+        /\blocal\b/,
+      );
     }
     for (const { where, look, rules } of LOOKS) {
       await visit.look(look);
@@ -58,7 +60,11 @@ test('without a forecast, the overview does not reassure about a pool that is ne
   const overview = await api<object>('GET', '/overview');
   await visit.page.route('**/api/v1/overview', (route) => route.fulfill({ json: { ...overview, earliestFull: null } }));
   await visit.page.goto('/');
-  await visit.page.getByRole('region', { name: 'Action required' }).getByText(/% full/).first().waitFor();
+  await visit.page
+    .getByRole('region', { name: 'Action required' })
+    .getByText(/% full/)
+    .first()
+    .waitFor();
   const first = visit.page.getByRole('region', { name: 'First to be full' });
   await first.getByText('No date is forecast').waitFor();
   expect(await first.innerText()).not.toMatch(/nothing|filling up/i);
@@ -85,7 +91,10 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   expect(await visit.page.locator('.result.done').first().textContent()).toBe('完成');
   await visit.go('/alerts');
   await visit.page.getByText(`${directory} 上的`).first().waitFor();
-  await visit.page.getByRole('button', { name: /^扩容到/ }).first().click();
+  await visit.page
+    .getByRole('button', { name: /^扩容到/ })
+    .first()
+    .click();
   await visit.page.getByRole('dialog').getByText('此后存储池无法再缩小').waitFor();
   expect(await englishIn(visit.page)).toEqual([]);
   await visit.page.getByRole('button', { name: '取消' }).click();
@@ -117,7 +126,15 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
 test('ten thousand volumes are a table that stays quick', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
   const { poolUuid, space } = await api<Volume>('GET', `${LOCAL}/volumes/db`);
-  const shown = { pool: 'pool', poolUuid, status: 'ok', sizeBytes: 2 ** 30, space, storeSizeBytes: null, fileSystemUsedBytes: null } as const;
+  const shown = {
+    pool: 'pool',
+    poolUuid,
+    status: 'ok',
+    sizeBytes: 2 ** 30,
+    space,
+    storeSizeBytes: null,
+    fileSystemUsedBytes: null,
+  } as const;
   const volumes = Array.from({ length: 10_000 }, (_, number): Partial<Volume> => ({
     ...shown,
     name: `machine-${String(number).padStart(5, '0')}`,
@@ -137,7 +154,10 @@ test('ten thousand volumes are a table that stays quick', async ({ browser }) =>
   await visit.page.keyboard.press('ArrowDown');
   expect(await visit.page.evaluate(() => document.activeElement?.textContent)).toBe('machine-00001');
 
-  await visit.page.locator('.table').first().evaluate((table) => table.scrollTo(0, table.scrollHeight));
+  await visit.page
+    .locator('.table')
+    .first()
+    .evaluate((table) => table.scrollTo(0, table.scrollHeight));
   await visit.page.getByRole('link', { name: 'machine-09999' }).waitFor();
   expect(await rows.count()).toBeLessThan(100);
 
@@ -162,7 +182,9 @@ test('a first visit leads to a volume, a snapshot and a user', async ({ browser 
   const visit = await Visit.signedIn(browser, 'administrator');
   const { page } = visit;
   const systems = await api<object[]>('GET', '/systems');
-  await page.route('**/api/v1/systems', (route) => route.fulfill({ json: systems.map((each) => ({ ...each, volumes: 0, snapshots: 0 })) }));
+  await page.route('**/api/v1/systems', (route) =>
+    route.fulfill({ json: systems.map((each) => ({ ...each, volumes: 0, snapshots: 0 })) }),
+  );
   await page.route('**/api/v1/users', (route) => route.fulfill({ json: [] }));
   await page.goto('/');
   const buttons = page.getByRole('region', { name: 'First steps' }).getByRole('button');
@@ -190,7 +212,9 @@ test('a page that does not exist, and one that fails, say so', async ({ browser 
   await visit.page.getByText('No volumes yet').waitFor();
 
   // Nor is a page empty when what it rests on cannot be had.
-  await visit.page.route('**/api/v1/systems', (route) => route.fulfill({ status: 500, json: { title: 'Damaged', detail: 'no pool' } }));
+  await visit.page.route('**/api/v1/systems', (route) =>
+    route.fulfill({ status: 500, json: { title: 'Damaged', detail: 'no pool' } }),
+  );
   await visit.page.goto('/volumes');
   await visit.page.locator('main').getByText('no pool').first().waitFor();
   await visit.page.context().close();

@@ -21,7 +21,10 @@ policies:
 `;
   const { text } = await api<Configuration>('GET', '/configuration');
   await api('PUT', '/configuration', { text: text + more, comment: 'take snapshots of everything' });
-  while ((await api<unknown[]>('GET', '/forecasts')).length === 0 || (await api<unknown[]>('GET', '/alerts')).length === 0) {
+  while (
+    (await api<unknown[]>('GET', '/forecasts')).length === 0 ||
+    (await api<unknown[]>('GET', '/alerts')).length === 0
+  ) {
     await setTimeout(200);
   }
 }

@@ -7,7 +7,8 @@ import { DESK, PHONE, Visit, test } from './visit.ts';
 
 /** The alerts of the served pool, of the tests' `TroubledDriver` and of a policy whose hook has failed once. */
 
-const unresolved = async (): Promise<Alert[]> => (await api<Alert[]>('GET', '/alerts')).filter(({ state }) => state !== 'resolved');
+const unresolved = async (): Promise<Alert[]> =>
+  (await api<Alert[]>('GET', '/alerts')).filter(({ state }) => state !== 'resolved');
 
 const offers = async (): Promise<string[]> =>
   (await unresolved()).map(({ rule, system, remedies }) => `${rule} on ${system}: ${remedies[0]?.action}`).toSorted();
@@ -27,14 +28,18 @@ beforeAll(async () => {
 });
 
 test('as long as alerts last, no page calls their subjects healthy', async ({ browser }) => {
-  await expect.poll(offers).toEqual([
-    'FileSystemFull on nas: grow',
-    'PoolDataFull on local: extend',
-    'PoolDataFull on nas: delete',
-    'PoolDataFull on nas: trim',
-    'SnapshotRunFailed on nas: run',
-  ]);
-  expect((await unresolved()).flatMap(({ remedies }) => remedies.map(({ command }) => command))).toContainEqual(expect.stringContaining(`lumeo policy run letters --config ${directory}/lumeo.yaml`));
+  await expect
+    .poll(offers)
+    .toEqual([
+      'FileSystemFull on nas: grow',
+      'PoolDataFull on local: extend',
+      'PoolDataFull on nas: delete',
+      'PoolDataFull on nas: trim',
+      'SnapshotRunFailed on nas: run',
+    ]);
+  expect((await unresolved()).flatMap(({ remedies }) => remedies.map(({ command }) => command))).toContainEqual(
+    expect.stringContaining(`lumeo policy run letters --config ${directory}/lumeo.yaml`),
+  );
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   for (const [address, name, state] of [
@@ -78,12 +83,17 @@ async function apply(visit: Visit, alert: Alert, remedy: Remedy): Promise<void> 
   const dialog = visit.page.getByRole('dialog');
   const item = visit.page.locator(`[data-alert="${alert.id}"] .remedy`, { hasText: remedy.command });
   await item.getByRole('button').first().click();
-  await dialog.getByText(remedy.action === 'run' ? 'Take a snapshot' : 'The exact commands').first().waitFor();
+  await dialog
+    .getByText(remedy.action === 'run' ? 'Take a snapshot' : 'The exact commands')
+    .first()
+    .waitFor();
   if (remedy.action === 'delete') {
     await dialog.getByLabel('Type “junk” to confirm').fill('junk');
   }
   await visit.confirm((await dialog.locator('[type=submit]').textContent()) ?? '');
-  await expect.poll(async () => (await unresolved()).flatMap(({ remedies }) => remedies.map(({ id }) => id))).not.toContain(remedy.id);
+  await expect
+    .poll(async () => (await unresolved()).flatMap(({ remedies }) => remedies.map(({ id }) => id)))
+    .not.toContain(remedy.id);
 }
 
 /** One for each alert, and some more: an extension gives a fifth, and a forecast may ask for another. */
@@ -101,7 +111,9 @@ test('every alert of the demonstration data goes away by its own buttons', async
     } else {
       // It loses its remedies a moment before it ends.
       const { id } = alert;
-      await expect.poll(async () => (await unresolved()).find((each) => each.id === id && each.remedies.length === 0)).toBeUndefined();
+      await expect
+        .poll(async () => (await unresolved()).find((each) => each.id === id && each.remedies.length === 0))
+        .toBeUndefined();
     }
   }
 

@@ -64,13 +64,17 @@ async function expectCopyToArrive(visit: Visit): Promise<void> {
   await dialog.getByLabel('Target pool').selectOption({ label: 'archive:pool' });
   await dialog.getByText('transfer 1 MiB, a full copy').waitFor();
   await visit.confirm('Copy');
-  expect(await api<Volume[]>('GET', '/systems/archive/snapshots')).toMatchObject([{ name: 'before', usedBytes: 2 ** 20 }]);
+  expect(await api<Volume[]>('GET', '/systems/archive/snapshots')).toMatchObject([
+    { name: 'before', space: { usedBytes: 2 ** 20 } },
+  ]);
   await api('DELETE', '/systems/archive/snapshots/before?now=true');
   await api('DELETE', '/systems/local/snapshots/before/holds/copy-to-archive');
 }
 
 for (const system of ['local', 'archive']) {
-  test(`a volume of ${system} is made, snapshotted, rolled back, deleted, restored and deleted for good`, async ({ browser }) => {
+  test(`a volume of ${system} is made, snapshotted, rolled back, deleted, restored and deleted for good`, async ({
+    browser,
+  }) => {
     const isServed = system === 'local';
     const visit = await Visit.signedIn(browser, isServed ? 'administrator' : 'operator');
     const { page } = visit;

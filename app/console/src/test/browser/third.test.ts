@@ -7,7 +7,9 @@ import { Visit, test } from './visit.ts';
 
 beforeAll(() => addHost('rack', 'kind: fake'));
 
-test('a third kind of system shows its own word, takes a snapshot and offers no rollback or trim', async ({ browser }) => {
+test('a third kind of system shows its own word, takes a snapshot and offers no rollback or trim', async ({
+  browser,
+}) => {
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
 
@@ -28,7 +30,12 @@ test('a third kind of system shows its own word, takes a snapshot and offers no 
 test('a migration that is given up says what stays behind', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
   const { page } = visit;
-  const { id } = await api<Migration>('POST', '/migrations', { system: 'rack', volume: 'books', to: 'rack', pool: 'lower' });
+  const { id } = await api<Migration>('POST', '/migrations', {
+    system: 'rack',
+    volume: 'books',
+    to: 'rack',
+    pool: 'lower',
+  });
   // As after a finish that was killed when the new volume had its name.
   const late = { migration: id, notes: ['it has moved to lower/books on rack'] };
   await page.route('**/api/v1/tasks/*', async (route) => {

@@ -182,7 +182,9 @@ export class Visit {
     const dialog = this.page.getByRole('dialog');
     await this.change(dialog.getByRole('button', { name, exact: true }));
     await dialog.waitFor({ state: 'detached' });
-    await expect.poll(async () => (await api<{ state: string }[]>('GET', '/tasks')).map(({ state }) => state)).not.toContain('running');
+    await expect
+      .poll(async () => (await api<{ state: string }[]>('GET', '/tasks')).map(({ state }) => state))
+      .not.toContain('running');
   }
 
   async settled(): Promise<void> {
@@ -194,9 +196,7 @@ export class Visit {
   async look({ width, height, light }: Look): Promise<void> {
     await this.page.setViewportSize({ width, height });
     await this.page.emulateMedia({ colorScheme: light });
-    await this.page.evaluate(
-      () => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))),
-    );
+    await this.page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
   }
 
   /** What breaks WCAG 2 A or AA badly, by axe's rules or a choice of them. */
@@ -215,9 +215,7 @@ export class Visit {
           .join('; ')}`,
       }));
     }, rules);
-    return found
-      .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-      .map(({ text }) => text);
+    return found.filter(({ impact }) => impact === 'serious' || impact === 'critical').map(({ text }) => text);
   }
 
   /** Takes a screenshot for the manual, with a plausible directory and program in place of the test's. */
@@ -225,7 +223,8 @@ export class Visit {
     await this.page.evaluate((directory) => {
       const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
       for (let text = texts.nextNode(); text; text = texts.nextNode()) {
-        text.nodeValue = text.nodeValue?.replaceAll(directory, '/srv/lumeo').replaceAll(/\/\S*\/bin\/lumeo /g, 'lumeo ') ?? null;
+        text.nodeValue =
+          text.nodeValue?.replaceAll(directory, '/srv/lumeo').replaceAll(/\/\S*\/bin\/lumeo /g, 'lumeo ') ?? null;
       }
     }, process.env['LUMEO_DIR'] ?? '');
     await this.page.screenshot({ path });

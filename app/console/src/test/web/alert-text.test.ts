@@ -22,8 +22,20 @@ const ALERT: Alert = {
     title: 'Snapshot vg0/before on db1 has used 71.2 % of its store',
     detail: 'many writes',
     remedies: [
-      { kind: 'manual', action: 'diagnose', arguments: {}, text: 'lvextend -L +1G vg0/before', command: 'lvextend -L +1G vg0/before' },
-      { kind: 'manual', action: 'diagnose', arguments: {}, text: 'Or remove it if it is no longer needed.', command: '' },
+      {
+        kind: 'manual',
+        action: 'diagnose',
+        arguments: {},
+        text: 'lvextend -L +1G vg0/before',
+        command: 'lvextend -L +1G vg0/before',
+      },
+      {
+        kind: 'manual',
+        action: 'diagnose',
+        arguments: {},
+        text: 'Or remove it if it is no longer needed.',
+        command: '',
+      },
     ],
   },
   remedies: [],
@@ -36,8 +48,18 @@ const ALERT: Alert = {
 };
 
 test('the command of a remedy is not repeated among the advice', () => {
-  const remedy = { id: '1', action: 'extend', change: null, volume: null, sizeBytes: 1, policy: null, command: 'lvextend -L +1G vg0/before' } as const;
-  expect(adviceOf({ ...ALERT, remedies: [remedy] }).map(({ text }) => text)).toEqual(['Or remove it if it is no longer needed.']);
+  const remedy = {
+    id: '1',
+    action: 'extend',
+    change: null,
+    volume: null,
+    sizeBytes: 1,
+    policy: null,
+    command: 'lvextend -L +1G vg0/before',
+  } as const;
+  expect(adviceOf({ ...ALERT, remedies: [remedy] }).map(({ text }) => text)).toEqual([
+    'Or remove it if it is no longer needed.',
+  ]);
 });
 
 test('what was done is said in words, and of what by its name', () => {

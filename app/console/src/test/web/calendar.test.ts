@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
 import { calendarOf, longestFirst } from '../../main/web/calendar.ts';
 
-const kept = (at: string, until: string | null) => ({ at: `${at}T03:00:00Z`, until: until && `${until}T03:00:00Z`, reasons: [], messages: [] });
+const kept = (at: string, until: string | null) => ({
+  at: `${at}T03:00:00Z`,
+  until: until && `${until}T03:00:00Z`,
+  reasons: [],
+  messages: [],
+});
 
 test('the calendar has every day, also those without a run, and says how long the longest is kept', () => {
   const days = calendarOf({
@@ -22,6 +27,10 @@ test('the calendar has every day, also those without a run, and says how long th
 });
 
 test('of one day, what stays the longest is told first', () => {
-  const [day, week, always] = [kept('2026-02-27', '2026-02-28'), kept('2026-02-27', '2026-03-06'), kept('2026-02-27', null)];
+  const [day, week, always] = [
+    kept('2026-02-27', '2026-02-28'),
+    kept('2026-02-27', '2026-03-06'),
+    kept('2026-02-27', null),
+  ];
   expect(longestFirst([day, week, always])).toEqual([always, week, day]);
 });

@@ -26,7 +26,12 @@ test('a node is as bad as the worst alert about it or its disks', () => {
     { subject: null, object: 'd2/disk-1', severity: 'warning' },
     { subject: 'uuid', object: 'd3', severity: 'critical' },
   ] as const;
-  expect(['d1', 'd10', 'd2', 'd3'].map((node) => statusOf(aboutNode([...alerts], node)))).toEqual(['ok', 'critical', 'warning', 'ok']);
+  expect(['d1', 'd10', 'd2', 'd3'].map((node) => statusOf(aboutNode([...alerts], node)))).toEqual([
+    'ok',
+    'critical',
+    'warning',
+    'ok',
+  ]);
 });
 
 test('a change of size has its sign', () => {

@@ -1,23 +1,30 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ago, bytes, commandLine, parseBytes, percent } from '../../main/web/format.ts';
+import { ago, bytes, commandLine, parseBytes, parseRate, percent } from '../../main/web/format.ts';
 
 test('a size is rounded as by the commands', () => {
-  const cases = readFileSync('../../base/common/src/test/resources/io/lumeo/common/text/sizes.csv', 'utf8').trim().split('\n').slice(1);
+  const cases = readFileSync('../../base/common/src/test/resources/io/lumeo/common/text/sizes.csv', 'utf8')
+    .trim()
+    .split('\n')
+    .slice(1);
   expect(cases.map((line) => `${line.split(',')[0]},${bytes(Number.parseInt(line))}`)).toEqual(cases);
   expect(bytes(-2048)).toBe('−2 KiB');
   expect(bytes(null)).toBe('–');
 });
 
-test('a size is read as people write it, and nothing else is taken for one', () => {
-  expect(parseBytes('10 GiB')).toBe(10 * 2 ** 30);
-  expect(parseBytes('10g')).toBe(10 * 2 ** 30);
-  expect(parseBytes('1,5T')).toBe(1.5 * 2 ** 40);
-  expect(parseBytes(' 512 MB ')).toBe(512 * 2 ** 20);
-  expect(parseBytes('4096')).toBe(4096);
-  for (const wrong of ['', 'much', '-1G', '10 X', '1e3', '9999999P']) {
-    expect(parseBytes(wrong), wrong).toBeNull();
-  }
+test('a size is read as by the commands', () => {
+  const cases = readFileSync('../../base/common/src/test/resources/io/lumeo/common/text/typed-sizes.txt', 'utf8')
+    .trim()
+    .split('\n')
+    .slice(1);
+  const typed = cases.map((line) => line.split('|')[0] ?? '');
+  expect(typed.map((text) => `${text}|${parseBytes(text) ?? ''}`)).toEqual(cases);
+  expect(parseBytes('')).toBeNull();
+});
+
+test('a rate is in bytes per second', () => {
+  expect(parseRate('100 MiB/s')).toBe(100 * 2 ** 20);
+  expect(parseRate('100Mb/s')).toBeNull();
 });
 
 test('what a size is written as is read as that size', () => {
@@ -43,5 +50,7 @@ test('a moment is told from now, in the language of the reader', () => {
 });
 
 test('a command is quoted for a shell', () => {
-  expect(commandLine(['/my bin/lumeo', 'pool', 'message', 'delete 1', '--dir', "/it's"])).toBe(`'/my bin/lumeo' pool message 'delete 1' --dir '/it'\\''s'`);
+  expect(commandLine(['/my bin/lumeo', 'pool', 'message', 'delete 1', '--dir', "/it's"])).toBe(
+    `'/my bin/lumeo' pool message 'delete 1' --dir '/it'\\''s'`,
+  );
 });

@@ -13,12 +13,36 @@ function row(name: string, fields: Partial<IoRow>): IoRow {
 }
 
 test('a line is interrupted where samples are missing', () => {
-  expect(withGaps([[60, 1], [120, 2], [600, 3]], 60)).toEqual([[60, 1], [120, 2], [180, null], [600, 3]]);
+  expect(
+    withGaps(
+      [
+        [60, 1],
+        [120, 2],
+        [600, 3],
+      ],
+      60,
+    ),
+  ).toEqual([
+    [60, 1],
+    [120, 2],
+    [180, null],
+    [600, 3],
+  ]);
 });
 
 test('latency is weighted by requests, and unknown figures stay unknown', () => {
-  expect(loadOf(row('db', { read: rates(3, 10, 1), flush: rates(1, 0, 5) }))).toEqual({ iops: 4, bytesPerSecond: 10, latency: 2, stall: null });
-  expect(loadOf(row('job', { read: rates(null, 10) }))).toEqual({ iops: null, bytesPerSecond: 10, latency: null, stall: null });
+  expect(loadOf(row('db', { read: rates(3, 10, 1), flush: rates(1, 0, 5) }))).toEqual({
+    iops: 4,
+    bytesPerSecond: 10,
+    latency: 2,
+    stall: null,
+  });
+  expect(loadOf(row('job', { read: rates(null, 10) }))).toEqual({
+    iops: null,
+    bytesPerSecond: 10,
+    latency: null,
+    stall: null,
+  });
 });
 
 test('a hanging volume comes first, and idle ones and other pools are left out', () => {
@@ -35,5 +59,12 @@ test('a hanging volume comes first, and idle ones and other pools are left out',
 });
 
 test('latencies have three digits and a fitting unit', () => {
-  expect([null, 0, 0.000_042, 0.000_999_9, 0.012_34, 12].map(latency)).toEqual(['–', '0 s', '42 µs', '1 ms', '12.3 ms', '12 s']);
+  expect([null, 0, 0.000_042, 0.000_999_9, 0.012_34, 12].map(latency)).toEqual([
+    '–',
+    '0 s',
+    '42 µs',
+    '1 ms',
+    '12.3 ms',
+    '12 s',
+  ]);
 });

@@ -23,8 +23,9 @@ test('every sentence is in Chinese, and tells the same things', () => {
   for (const [place, sentence] of english) {
     const translated = chinese.get(place) ?? '';
     expect(translated, place).toMatch(/\p{Script=Han}|^① \/ ②$|^①“②”$/u);
-    expect(GAPS.filter((gap) => translated.includes(gap)), place).toEqual(
-      GAPS.filter((gap) => sentence.includes(gap)),
-    );
+    expect(
+      GAPS.filter((gap) => translated.includes(gap)),
+      place,
+    ).toEqual(GAPS.filter((gap) => sentence.includes(gap)));
   }
 });

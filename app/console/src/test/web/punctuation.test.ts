@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseSync, Visitor } from 'vite';
 import { expect, test } from 'vitest';
-import templates from '../../main/web/messages/templates-zh.json';
+import catalog from '../../main/web/messages/server-zh.json';
 
 const SOURCES = 'src/main/web';
 const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter((file) => /\.tsx?$/.test(file));
@@ -18,7 +18,10 @@ function textsOf(file: string): string[] {
 }
 
 test('Chinese messages use full-width punctuation', () => {
-  const chinese = files.filter((file) => file.endsWith('zh.ts')).flatMap(textsOf).concat(Object.values(templates));
+  const chinese = files
+    .filter((file) => file.endsWith('zh.ts'))
+    .flatMap(textsOf)
+    .concat(Object.values(catalog).flatMap((section) => Object.values<string>(section)));
   expect(chinese.length).toBeGreaterThan(1000);
   const halfWidth = /\p{Script=Han}[,.:;?!()"]|[,;?!()"]\p{Script=Han}|[,.:;] |[，。：；] /u;
   expect(chinese.filter((text) => /\p{Script=Han}/u.test(text) && halfWidth.test(text))).toEqual([]);
@@ -27,6 +30,10 @@ test('Chinese messages use full-width punctuation', () => {
 test('the punctuation between texts comes from the messages', () => {
   const found = files
     .filter((file) => !file.startsWith('messages/'))
-    .flatMap((file) => textsOf(file).map((text) => `${file} ${JSON.stringify(text)}`).filter((line) => /("|\{\})([,.:;]( |\\n)| \()/.test(line)));
+    .flatMap((file) =>
+      textsOf(file)
+        .map((text) => `${file} ${JSON.stringify(text)}`)
+        .filter((line) => /("|\{\})([,.:;]( |\\n)| \()/.test(line)),
+    );
   expect(found).toEqual([]);
 });

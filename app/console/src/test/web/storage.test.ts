@@ -15,7 +15,9 @@ test("QEMU's option is that of 'lumeo volume export'", () => {
   expect(driveOf('nbd://a/db', { uuid: '12', isReadOnly: false })).toBe(
     '-drive file=nbd://a/reconnect/12,file.reconnect-delay=2147483647,format=raw,if=virtio,discard=unmap',
   );
-  expect(driveOf('rbd:rbd/a,b@monday', { uuid: '12', isReadOnly: true })).toBe('-drive file=rbd:rbd/a,,b@monday,format=raw,if=virtio,readonly=on');
+  expect(driveOf('rbd:rbd/a,b@monday', { uuid: '12', isReadOnly: true })).toBe(
+    '-drive file=rbd:rbd/a,,b@monday,format=raw,if=virtio,readonly=on',
+  );
   expect(driveOf('nbd+unix:///db?socket=/s', { uuid: '12', isReadOnly: false })).toBe(
     "-drive 'file=nbd+unix:///reconnect/12?socket=/s,file.reconnect-delay=2147483647,format=raw,if=virtio,discard=unmap'",
   );

@@ -14,6 +14,8 @@ module io.lumeo.ceph {
 
   opens io.lumeo.ceph to
       io.lumeo.storage;
+  opens io.lumeo.ceph.report to
+      io.lumeo.storage;
 
   provides io.lumeo.storage.StorageDriver with
       io.lumeo.ceph.CephDriver;

@@ -13,5 +13,6 @@ module io.lumeo.thin {
   exports io.lumeo.thin.volume;
   exports io.lumeo.thin.checksum;
   exports io.lumeo.thin.disk;
+  exports io.lumeo.thin.log;
   exports io.lumeo.thin.repair;
 }

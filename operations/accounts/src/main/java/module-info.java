@@ -9,6 +9,7 @@ module io.lumeo.accounts {
   requires password4j;
   requires transitive io.lumeo.http;
   requires com.nimbusds.jose.jwt;
+  requires oauth2.oidc.sdk;
   requires static transitive org.jspecify;
 
   exports io.lumeo.accounts;

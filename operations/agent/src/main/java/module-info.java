@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.agent {
   requires transitive io.lumeo.alerts;
   requires transitive io.lumeo.audit;
+  requires transitive io.lumeo.changes;
   requires transitive io.lumeo.commands;
   requires transitive io.lumeo.configuration;
   requires transitive io.lumeo.copies;
@@ -26,7 +27,6 @@ module io.lumeo.agent {
   exports io.lumeo.agent.backup;
   exports io.lumeo.agent.runs;
   exports io.lumeo.agent.monitoring;
-  exports io.lumeo.agent.change;
   exports io.lumeo.agent.process;
   exports io.lumeo.agent.forecast;
   exports io.lumeo.agent.libvirt;

@@ -60,7 +60,10 @@ export function listen(): () => void {
         if (type === 'task') {
           merge(['/tasks'], 'id', JSON.parse((event as MessageEvent<string>).data) as Record<string, unknown>);
         }
-        if (type === 'audit' && (JSON.parse((event as MessageEvent<string>).data) as { verb: string }).verb.includes('backup.')) {
+        if (
+          type === 'audit' &&
+          (JSON.parse((event as MessageEvent<string>).data) as { verb: string }).verb.includes('backup.')
+        ) {
           touch(['/tasks', '/policies']); // the backups of policies have no task events
         }
         touch(paths);

@@ -1,8 +1,13 @@
-import { useCallback, useMemo, useSyncExternalStore } from 'react';
+import type { UseQueryResult } from '@tanstack/react-query';
+import { QueryClient, notifyManager, queryOptions, useQueries, useQuery } from '@tanstack/react-query';
+import { useCallback } from 'react';
 import type { Problem } from './request.ts';
-import { ask as request } from './request.ts';
+import { get } from './request.ts';
 
-/** A cache of server resources, keyed by path, shared between pages and updated by events. */
+/**
+ * Server resources in TanStack Query's cache, keyed by path, shared between pages and updated by events. A resource
+ * is evicted five minutes after a page last showed it.
+ */
 
 export interface Resource<T> {
   data: T | undefined;
@@ -13,91 +18,104 @@ export interface Resource<T> {
 
 type Row = Record<string, unknown>;
 
+/** The problem is cached with the data: a query's own error is cleared by each new attempt, and would flicker. */
 type State<T = unknown> = Omit<Resource<T>, 'reload'>;
 
-interface Entry {
-  path: string;
-  state: State;
-  listeners: Set<() => void>;
-  asking: Promise<void> | undefined;
-  /** The request queued after the one in flight, whose response may predate a refresh. */
-  askingAgain: Promise<void> | undefined;
-  /** Updates from events received since the in-flight request was sent. Its response may lack them. */
-  edits: ((list: Row[]) => Row[])[];
-  isStale: boolean;
-}
-
-const entries = new Map<string, Entry>();
 const NOTHING = { data: undefined, problem: undefined };
 
-/** @param path relative to /api/v1, or null to fetch nothing yet */
-export function useResource<T>(path: string | null): Resource<T> {
-  const subscribe = useCallback((listener: () => void) => (path === null ? () => undefined : watch(path, listener)), [path]);
-  const state = useSyncExternalStore(subscribe, () => (path === null ? NOTHING : entry(path).state));
-  const reload = useCallback(async () => (path === null ? undefined : load(entry(path))), [path]);
-  return { ...state, data: state.data as T | undefined, reload };
+export const client = new QueryClient({
+  defaultOptions: {
+    queries: {
+      networkMode: 'always', // the server may be on this machine
+      refetchOnWindowFocus: false, // events report what has changed
+      structuralSharing: false, // each response renders again, which also advances relative times
+    },
+  },
+});
+
+// A page shows the result of a refresh before the dialog that awaited it closes.
+notifyManager.setScheduler((notify) => queueMicrotask(notify));
+
+/** For each request in flight, the updates from events since it was sent. Its response may lack them. */
+const edits = new Map<string, ((list: Row[]) => Row[])[]>();
+
+/** @param path relative to /api/v1, or null to fetch nothing */
+export function resourceQuery(path: string | null) {
+  return queryOptions({
+    queryKey: [path ?? ''],
+    queryFn: ({ queryKey: [key] }) => load(key as string),
+    enabled: path !== null,
+    // Events have kept it current if another component shows it.
+    refetchOnMount: (query) => query.getObserversCount() <= 1 || query.state.data?.problem !== undefined,
+  });
 }
+
+async function load(path: string): Promise<State> {
+  const since: ((list: Row[]) => Row[])[] = [];
+  edits.set(path, since);
+  try {
+    const body = await get<Row[]>(path);
+    return { data: since.reduce((list, edit) => edit(list), body), problem: undefined };
+  } catch (problem) {
+    return { data: client.getQueryData<State>([path])?.data, problem: problem as Error };
+  } finally {
+    if (edits.get(path) === since) {
+      edits.delete(path);
+    }
+  }
+}
+
+/**
+ * @param path relative to /api/v1, or null to fetch nothing yet
+ * @param pollMillis how often to fetch it again while the page is visible
+ */
+export function useResource<T>(path: string | null, pollMillis?: number): Resource<T> {
+  const { data: state = NOTHING } = useQuery({ ...resourceQuery(path), refetchInterval: pollMillis ?? false }, client);
+  const reload = useCallback(() => refetch((each) => each === path), [path]);
+  return { ...(state as State<T>), reload };
+}
+
+const statesOf = (results: UseQueryResult<State>[]): State[] => results.map(({ data }) => data ?? NOTHING);
 
 /** Loads several paths. The array keeps its identity until one of them changes. */
 export function useResources<T>(paths: string[]): State<T>[] {
-  const key = paths.join('\n');
-  const store = useMemo(() => storeOf(key.split('\n').filter(Boolean)), [key]);
-  return useSyncExternalStore(store.subscribe, store.states) as State<T>[];
-}
-
-function storeOf(paths: string[]) {
-  let known: State[] = [];
-  return {
-    subscribe: (listener: () => void) => {
-      const ends = paths.map((path) => watch(path, listener));
-      return () => ends.forEach((end) => end());
-    },
-    states: () => {
-      const now = paths.map((path) => entry(path).state);
-      known = now.every((state, place) => state === known[place]) ? known : now;
-      return known;
-    },
-  };
-}
-
-function watch(path: string, listener: () => void): () => void {
-  const found = entry(path);
-  found.listeners.add(listener);
-  if (found.isStale) {
-    void load(found);
-  }
-  return () => {
-    found.listeners.delete(listener);
-    found.isStale ||= found.listeners.size === 0; // it no longer receives events
-  };
+  return useQueries({ queries: paths.map((path) => resourceQuery(path)), combine: statesOf }, client) as State<T>[];
 }
 
 /** Reloads all displayed resources whose paths start with one of the prefixes. */
-export async function refresh(...beginnings: string[]): Promise<void> {
-  const found = [...entries.values()].filter((each) =>
-    beginnings.some((beginning) => each.path.startsWith(beginning)),
+export function refresh(...beginnings: string[]): Promise<void> {
+  return refetch((path) => beginnings.some((beginning) => path.startsWith(beginning)));
+}
+
+/**
+ * Resolves once requests sent after this call complete. A request in flight is awaited first instead of canceled, so
+ * that a slow resource still loads while events keep arriving.
+ */
+async function refetch(matches: (path: string) => boolean): Promise<void> {
+  const queries = client.getQueryCache().findAll({ predicate: ({ queryKey }) => matches(queryKey[0] as string) });
+  await Promise.all(
+    queries.map(async ({ queryKey, promise }) => {
+      if (promise) {
+        await Promise.allSettled([promise]);
+      }
+      await client.refetchQueries({ queryKey, type: 'active' }, { cancelRefetch: false });
+    }),
   );
-  for (const each of found) {
-    each.isStale = true;
-  }
-  await Promise.all(found.filter((each) => each.listeners.size > 0).map(load));
 }
 
 /** Clears the cache, because another user may sign in. */
 export function forget(): void {
-  entries.clear();
+  client.clear();
 }
 
 /** Updates or removes an object in every list and page that shows it. */
 export function merge(lists: string[], key: 'name' | 'id', object: Record<string, unknown>): void {
   const edit = (list: Row[]): Row[] => mergeInto(list, key, object);
-  for (const each of lists.flatMap((path) => entries.get(path) ?? [])) {
-    if (each.asking) {
-      each.edits.push(edit);
-    }
-    if (Array.isArray(each.state.data)) {
-      tell(each, edit(each.state.data as Row[]));
-    }
+  for (const path of lists) {
+    edits.get(path)?.push(edit);
+    client.setQueryData<State>([path], (state) =>
+      Array.isArray(state?.data) ? { data: edit(state.data as Row[]), problem: undefined } : undefined,
+    );
   }
 }
 
@@ -112,54 +130,4 @@ export function mergeInto(
     return at < 0 ? list : list.toSpliced(at, 1);
   }
   return at < 0 ? [...list, object] : list.with(at, { ...list[at], ...object });
-}
-
-function entry(path: string): Entry {
-  let found = entries.get(path);
-  if (!found) {
-    found = {
-      path,
-      state: NOTHING,
-      listeners: new Set(),
-      asking: undefined,
-      askingAgain: undefined,
-      edits: [],
-      isStale: true,
-    };
-    entries.set(path, found);
-  }
-  return found;
-}
-
-/** Resolves once a request sent after this call completes. Only one request is in flight at a time. */
-function load(found: Entry): Promise<void> {
-  if (found.asking) {
-    found.askingAgain ??= found.asking.then(() => {
-      found.askingAgain = undefined;
-      return found.asking ?? load(found);
-    });
-    return found.askingAgain;
-  }
-  found.asking = ask(found).finally(() => {
-    found.asking = undefined;
-    found.edits = [];
-  });
-  return found.asking;
-}
-
-async function ask(found: Entry): Promise<void> {
-  found.isStale = false;
-  try {
-    const { body } = await request('GET', found.path);
-    tell(found, found.edits.reduce((list, edit) => edit(list as Row[]), body));
-  } catch (problem) {
-    found.isStale = true;
-    found.state = { ...found.state, problem: problem as Error };
-    found.listeners.forEach((listener) => listener());
-  }
-}
-
-function tell(found: Entry, data: unknown): void {
-  found.state = { data, problem: undefined };
-  found.listeners.forEach((listener) => listener());
 }

@@ -68,4 +68,7 @@ export type Retention = Partial<Policy['retention']>;
 export type Bucket = keyof Retention;
 
 /** The document does not state the lengths of the tuples: time and value; time, low, middle and high. */
-export type Series = Omit<Schemas['TimeSeriesView'], 'points' | 'forecast'> & { points: [number, number][]; forecast: [number, number, number, number][] };
+export type Series = Omit<Schemas['TimeSeriesView'], 'points' | 'forecast'> & {
+  points: [number, number][];
+  forecast: [number, number, number, number][];
+};

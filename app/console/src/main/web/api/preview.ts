@@ -39,5 +39,10 @@ export function usePreview<T>(method: Method, path: string | null, body?: unknow
     };
   }, [question]);
   const isCurrent = known.of === question;
-  return { ...known, problem: isCurrent ? known.problem : undefined, isCurrent, askAgain: () => setRound((last) => last + 1) };
+  return {
+    ...known,
+    problem: isCurrent ? known.problem : undefined,
+    isCurrent,
+    askAgain: () => setRound((last) => last + 1),
+  };
 }

@@ -82,10 +82,19 @@ export function save(content: Blob | string, name: string): void {
   window.setTimeout(() => URL.revokeObjectURL(href), 60_000); // Safari reads it after the click
 }
 
-export async function ask<T>(method: Method | 'GET', path: string, body?: unknown, options: Options = {}): Promise<Answer<T>> {
+export async function ask<T>(
+  method: Method | 'GET',
+  path: string,
+  body?: unknown,
+  options: Options = {},
+): Promise<Answer<T>> {
   const response = await send(method, path, body, options);
   const text = await response.text();
-  return { body: (text === '' ? null : JSON.parse(text)) as T, etag: response.headers.get('ETag'), status: response.status };
+  return {
+    body: (text === '' ? null : JSON.parse(text)) as T,
+    etag: response.headers.get('ETag'),
+    status: response.status,
+  };
 }
 
 async function send(method: string, path: string, body: unknown, options: Options): Promise<Response> {

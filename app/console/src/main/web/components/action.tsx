@@ -29,7 +29,13 @@ export function Action({ label, of, style, onDo }: ButtonProps & { onDo: () => P
   const { run, isBusy, failure } = useAction();
   return (
     <>
-      <button type="button" className={style} disabled={isBusy} aria-label={of && `${label}${t.marks.colon}${of}`} onClick={() => run(onDo)}>
+      <button
+        type="button"
+        className={style}
+        disabled={isBusy}
+        aria-label={of && `${label}${t.marks.colon}${of}`}
+        onClick={() => run(onDo)}
+      >
         {isBusy ? t.working : label}
       </button>
       {failure}

@@ -27,18 +27,40 @@ export function Busiest({ system, pool }: { system: string; pool: string }) {
   }
   const volumes = busiest(report.rows, pool, 'volume').slice(0, SHOWN);
   const jobs = busiest(report.rows, pool, 'job').slice(0, SHOWN);
-  const rates = (['read', 'write'] as const).map(
-    (key): Column<Row> => ({ key, title: t.io.lines[key] ?? key, show: (row) => `${bytes(row[key]?.bytesPerSecond)}/s`, isNumber: true }),
-  );
+  const rates = (['read', 'write'] as const).map((key): Column<Row> => ({
+    key,
+    title: t.io.lines[key] ?? key,
+    show: (row) => `${bytes(row[key]?.bytesPerSecond)}/s`,
+    isNumber: true,
+  }));
   const ofVolumes: Column<Row>[] = [
     { key: 'name', title: t.name, show: (row) => row.name },
     { key: 'iops', title: t.io.iops, show: (row) => count(Math.ceil(row.iops ?? 0), language), isNumber: true },
     ...rates,
-    { key: 'latency', title: t.io.latency, show: (row) => (row.stall === null ? latency(row.latency) : t.io.stalled(latency(row.stall))), isNumber: true },
-    { key: 'throttled', title: t.io.throttled, show: (row) => (row.throttledRatio ? percent(row.throttledRatio, 1) : '–'), isNumber: true, isExtra: true },
+    {
+      key: 'latency',
+      title: t.io.latency,
+      show: (row) => (row.stall === null ? latency(row.latency) : t.io.stalled(latency(row.stall))),
+      isNumber: true,
+    },
+    {
+      key: 'throttled',
+      title: t.io.throttled,
+      show: (row) => (row.throttledRatio ? percent(row.throttledRatio, 1) : '–'),
+      isNumber: true,
+      isExtra: true,
+    },
   ];
-  const ofJobs: Column<Row>[] = [{ key: 'name', title: t.name, show: (row) => `${t.io.jobTypes[row.name] ?? row.name}${t.marks.colon}${row.detail}` }, ...rates];
-  const pageOf = ({ uuid }: Row): string => to(snapshots?.some((each) => each.uuid === uuid) ? 'snapshots' : 'volumes', system, uuid);
+  const ofJobs: Column<Row>[] = [
+    {
+      key: 'name',
+      title: t.name,
+      show: (row) => `${t.io.jobTypes[row.name] ?? row.name}${t.marks.colon}${row.detail}`,
+    },
+    ...rates,
+  ];
+  const pageOf = ({ uuid }: Row): string =>
+    to(snapshots?.some((each) => each.uuid === uuid) ? 'snapshots' : 'volumes', system, uuid);
   return (
     <Section title={t.io.busiest}>
       {volumes.length > 0 && <Table label={t.io.volumes} rows={volumes} columns={ofVolumes} id={idOf} href={pageOf} />}

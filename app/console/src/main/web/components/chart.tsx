@@ -31,7 +31,16 @@ interface ChartProps {
 const LOWEST_TOP: Record<string, number> = { count: 1, seconds: 0.0001 };
 
 /** A time series chart. Its label is the text alternative for the canvas. */
-export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', height = 200, hasLegend, span }: ChartProps) {
+export function Chart({
+  label,
+  lines,
+  forecast = [],
+  limit,
+  unit = 'bytes',
+  height = 200,
+  hasLegend,
+  span,
+}: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const light = useTheme();
   const { t, language } = useMessages();
@@ -45,7 +54,11 @@ export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', heig
     const draw = (): void => {
       plot?.destroy();
       const data = table(lines, forecast, limit?.value);
-      plot = new UPlot(options(element, { lines, forecast, limit, unit, height, span }, [...data[0]], language, t.forecast), data, element);
+      plot = new UPlot(
+        options(element, { lines, forecast, limit, unit, height, span }, [...data[0]], language, t.forecast),
+        data,
+        element,
+      );
     };
     draw();
     const dark = matchMedia('(prefers-color-scheme: dark)');
@@ -86,15 +99,13 @@ function written(value: number, unit: string): string {
   if (unit === 'seconds') {
     return latency(value);
   }
-  return unit === 'count' ? String(Number(value.toFixed(value < 10 ? 1 : 0))) : bytes(value) + (unit === 'bytes/s' ? '/s' : '');
+  return unit === 'count'
+    ? String(Number(value.toFixed(value < 10 ? 1 : 0)))
+    : bytes(value) + (unit === 'bytes/s' ? '/s' : '');
 }
 
 /** Aligns all series on one time column, as uPlot requires: times, lines, low, middle, high, limit. */
-export function table(
-  lines: Line[],
-  forecast: Series['forecast'],
-  limit: number | undefined,
-): UPlot.AlignedData {
+export function table(lines: Line[], forecast: Series['forecast'], limit: number | undefined): UPlot.AlignedData {
   const times = [
     ...new Set([...lines.flatMap((line) => line.points.map(([time]) => time)), ...forecast.map(([time]) => time)]),
   ].toSorted((a, b) => a - b);
@@ -110,7 +121,10 @@ export function table(
 
 function options(
   element: HTMLElement,
-  shown: { lines: Line[]; forecast: Series['forecast']; unit: string; height: number } & Pick<ChartProps, 'limit' | 'span'>,
+  shown: { lines: Line[]; forecast: Series['forecast']; unit: string; height: number } & Pick<
+    ChartProps,
+    'limit' | 'span'
+  >,
   times: number[],
   language: string,
   forecastWord: string,
@@ -188,9 +202,7 @@ function options(
         value,
       },
     ],
-    ...(hasForecast
-      ? { bands: [{ series: [first + 2, first] as [number, number], fill: color('band') }] }
-      : {}),
+    ...(hasForecast ? { bands: [{ series: [first + 2, first] as [number, number], fill: color('band') }] } : {}),
   };
 }
 

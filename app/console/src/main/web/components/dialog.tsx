@@ -23,7 +23,12 @@ export function Opener({ label, of, style, needs = 'operator', dialog }: OpenerP
   return (
     useSession().may(needs) && (
       <>
-        <button type="button" className={style} aria-label={of && `${label}${t.marks.colon}${of}`} onClick={() => setOpen(true)}>
+        <button
+          type="button"
+          className={style}
+          aria-label={of && `${label}${t.marks.colon}${of}`}
+          onClick={() => setOpen(true)}
+        >
           {label}
         </button>
         {isOpen && dialog(() => setOpen(false))}
@@ -44,6 +49,14 @@ interface DialogProps extends Closing {
   /** Runs the action. The dialog awaits the promise and displays any error. */
   onDo: () => Promise<unknown>;
 }
+
+/** A name as it looks: nobody can tell or type its kinds of spaces, or how its accents are composed. */
+const asTyped = (name: string): string =>
+  name
+    .normalize('NFKC')
+    .replace(/\p{Cf}/gu, '')
+    .replace(/\s+/g, ' ')
+    .trim();
 
 /** A confirmation dialog that stays open if the action fails. */
 export function Dialog(props: DialogProps) {
@@ -90,7 +103,7 @@ export function Dialog(props: DialogProps) {
           <button
             type="submit"
             className={confirm === undefined ? 'primary' : 'dangerous'}
-            disabled={!isReady || isBusy || (confirm ?? typed) !== typed}
+            disabled={!isReady || isBusy || (confirm !== undefined && asTyped(confirm) !== asTyped(typed))}
           >
             {isBusy ? t.working : action}
           </button>
@@ -132,7 +145,14 @@ export function TextField({ label, hint, error, onChange, ...input }: InputProps
   return (
     <Field label={label} hint={hint} error={error}>
       {(id, about) => (
-        <input id={id} aria-describedby={about} autoComplete="off" spellCheck={false} {...input} onChange={(event) => onChange(event.target.value)} />
+        <input
+          id={id}
+          aria-describedby={about}
+          autoComplete="off"
+          spellCheck={false}
+          {...input}
+          onChange={(event) => onChange(event.target.value)}
+        />
       )}
     </Field>
   );
@@ -143,11 +163,21 @@ export function TextField({ label, hint, error, onChange, ...input }: InputProps
  *
  * @param of the values and their labels
  */
-export function Choice<T extends string | number>({ value, onChange, of, ...field }: InputProps<T> & { of: [T, string][] }) {
+export function Choice<T extends string | number>({
+  value,
+  onChange,
+  of,
+  ...field
+}: InputProps<T> & { of: [T, string][] }) {
   return (
     <Field {...field}>
       {(id, about) => (
-        <select id={id} aria-describedby={about} value={value} onChange={(event) => onChange(of[event.target.selectedIndex]?.[0] ?? value)}>
+        <select
+          id={id}
+          aria-describedby={about}
+          value={value}
+          onChange={(event) => onChange(of[event.target.selectedIndex]?.[0] ?? value)}
+        >
           {of.map(([each, text]) => (
             <option key={each} value={each}>
               {text}
@@ -163,7 +193,13 @@ export function Choice<T extends string | number>({ value, onChange, of, ...fiel
 /** A file chooser that reports the file's text, or null if none is chosen. */
 export function TextFileField({ onChange, ...field }: Omit<InputProps<string | null>, 'value'>) {
   const read = async (file: File | undefined): Promise<void> => onChange(file ? await file.text() : null);
-  return <Field {...field}>{(id, about) => <input id={id} aria-describedby={about} type="file" onChange={(event) => void read(event.target.files?.[0])} />}</Field>;
+  return (
+    <Field {...field}>
+      {(id, about) => (
+        <input id={id} aria-describedby={about} type="file" onChange={(event) => void read(event.target.files?.[0])} />
+      )}
+    </Field>
+  );
 }
 
 export function Check({ label, value, onChange }: InputProps<boolean>) {

@@ -20,7 +20,13 @@ const FEW = 100;
  * Shows the age of the exclusive space count, with a button to recount. Pools that this server has open are counted
  * on display; other hosts only on request, to avoid loading them.
  */
-export function ExclusiveSpaceStatus({ volumes, children }: { volumes: (Counting & Pick<Volume, 'countedAt'>)[]; children?: string }) {
+export function ExclusiveSpaceStatus({
+  volumes,
+  children,
+}: {
+  volumes: (Counting & Pick<Volume, 'countedAt'>)[];
+  children?: string;
+}) {
   const { t, language } = useMessages();
   const served = useResource<System[]>('/systems').data?.find((system) => system.served)?.name;
   const [problem, setProblem] = useState<Error | null>(null);

@@ -13,7 +13,11 @@ const REFRESH_MILLIS = 60_000;
 const CHARTS = [
   { title: 'iops', unit: 'count', lines: { read: 'read-iops', write: 'write-iops' } },
   { title: 'throughput', unit: 'bytes/s', lines: { read: 'read-rate', write: 'write-rate' } },
-  { title: 'latency', unit: 'seconds', lines: { read: 'read-latency', write: 'write-latency', flush: 'flush-latency', stall: 'stall-time' } },
+  {
+    title: 'latency',
+    unit: 'seconds',
+    lines: { read: 'read-latency', write: 'write-latency', flush: 'flush-latency', stall: 'stall-time' },
+  },
   { title: 'diskLatency', unit: 'seconds', lines: { disk: 'disk-latency' } },
 ] as const;
 
@@ -48,7 +52,13 @@ export function IoHistory(subject: Subject) {
     [t, history],
   );
   const buttons = (['hour', 'day', 'week'] as const).map((each) => (
-    <button key={each} type="button" className="io-period" aria-pressed={each === period} onClick={() => setPeriod(each)}>
+    <button
+      key={each}
+      type="button"
+      className="io-period"
+      aria-pressed={each === period}
+      onClick={() => setPeriod(each)}
+    >
       {t.io.periods[each]}
     </button>
   ));
@@ -59,7 +69,15 @@ export function IoHistory(subject: Subject) {
         {charts.map(({ title, unit, lines }) => (
           <div key={title}>
             <h3 className="target">{t.io[title]}</h3>
-            <Chart label={t.io[title]} unit={unit} height={150} lines={lines} span={history?.span} forecast={NO_FORECAST} hasLegend />
+            <Chart
+              label={t.io[title]}
+              unit={unit}
+              height={150}
+              lines={lines}
+              span={history?.span}
+              forecast={NO_FORECAST}
+              hasLegend
+            />
           </div>
         ))}
       </div>
@@ -95,7 +113,14 @@ async function load({ system, uuid, pool }: Subject, period: Period): Promise<Hi
   const all = await Promise.all(
     CHARTS.flatMap(({ lines }) => Object.values(lines)).map(async (measure) => {
       const object = measure === 'disk-latency' ? pool : uuid;
-      const query = new URLSearchParams({ system, object, measure, from, points: String(points), aggregate: 'maximum' });
+      const query = new URLSearchParams({
+        system,
+        object,
+        measure,
+        from,
+        points: String(points),
+        aggregate: 'maximum',
+      });
       return [measure, (await get<Series>(`/series?${query.toString()}`)).points] as const;
     }),
   );

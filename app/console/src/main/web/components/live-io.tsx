@@ -69,8 +69,7 @@ export function LiveIo({ path, onWritten }: LiveIoProps) {
 /** Always three minutes wide, so that the first values do not look like a trend. */
 function RatesChart({ rates, until }: { rates: Rate[]; until: number }) {
   const { t } = useMessages();
-  const column = (which: 'read' | 'written'): [number, number][] =>
-    rates.map((each) => [each.at / 1000, each[which]]);
+  const column = (which: 'read' | 'written'): [number, number][] => rates.map((each) => [each.at / 1000, each[which]]);
   return (
     <Chart
       label={t.volumes.io}
@@ -88,7 +87,6 @@ function RatesChart({ rates, until }: { rates: Rate[]; until: number }) {
 /** Returns the bytes per second between two samples. A server restart resets the counters. */
 export function rate(before: { at: number; io: Io }, now: { at: number; io: Io }): Rate {
   const seconds = Math.max(0.001, (now.at - before.at) / 1000);
-  const between = (key: 'readBytes' | 'writtenBytes'): number =>
-    Math.max(0, now.io[key] - before.io[key]) / seconds;
+  const between = (key: 'readBytes' | 'writtenBytes'): number => Math.max(0, now.io[key] - before.io[key]) / seconds;
   return { at: now.at, read: between('readBytes'), written: between('writtenBytes') };
 }

@@ -3,10 +3,8 @@ import { Component, useEffect } from 'react';
 import type { Resource } from '../api/live.ts';
 import { Problem, Unreachable } from '../api/request.ts';
 import { Link } from '../router.tsx';
-import { translated } from '../problem-text.ts';
-import { localized } from '../message-text.ts';
+import { localized, translate } from '../server-text.ts';
 import { useMessages } from '../messages/index.ts';
-import { refusalsZh } from '../messages/problems-zh.ts';
 
 interface PageProps {
   title: string;
@@ -89,7 +87,10 @@ export function Loaded<T>({ of, empty, children }: LoadedProps<T>) {
 }
 
 /** A loaded list, with a `Line` for each item. */
-export function Lines<T>({ children, ...list }: Omit<LoadedProps<T[]>, 'children'> & { children: (item: T) => ReactNode }) {
+export function Lines<T>({
+  children,
+  ...list
+}: Omit<LoadedProps<T[]>, 'children'> & { children: (item: T) => ReactNode }) {
   return <Loaded {...list}>{(all) => <ul className="lines">{all.map(children)}</ul>}</Loaded>;
 }
 
@@ -117,11 +118,16 @@ export function Failure({ problem, retry, isOld = false }: FailureProps) {
   const { t, language } = useMessages();
   const parts = problem instanceof Problem ? problem.messages.map((message) => localized(message, language).text) : [];
   const detail = parts.join(t.marks.semicolon) || problem.message;
-  const summary = problem instanceof Problem && parts.length === 0 && language === 'zh-CN' && refusalsZh.get(problem.code);
+  const summary = problem instanceof Problem && parts.length === 0 && translate('refusals', problem.code, language);
   const [title, meaning] =
     problem instanceof Unreachable
       ? [t.failure.unreachable, t.failure.unreachableAbout]
-      : [problem instanceof Problem ? (translated(problem.code, 'title', {}, language) ?? problem.title) : t.failure.unexpected, detail];
+      : [
+          problem instanceof Problem
+            ? (translate('problems', `${problem.code}.title`, language) ?? problem.title)
+            : t.failure.unexpected,
+          detail,
+        ];
   return (
     <div className="failure" role="alert">
       <strong>{title}</strong>

@@ -6,8 +6,8 @@ import type { Method } from '../api/request.ts';
 import { change } from '../api/request.ts';
 import { actionName } from '../audit-actions.ts';
 import { commandLine } from '../format.ts';
-import type { Localized } from '../message-text.ts';
-import { localized, messageOf } from '../message-text.ts';
+import type { Localized } from '../server-text.ts';
+import { localized, messageOf } from '../server-text.ts';
 import { useMessages } from '../messages/index.ts';
 import type { Closing } from './dialog.tsx';
 import { Dialog } from './dialog.tsx';
@@ -57,7 +57,9 @@ export function PlanDialog({ title, action, wish, confirm, isLong, children, onC
     const page = location.pathname;
     try {
       const path = withQuery(wish, plan ? { sequence: String(plan.sequence) } : { dryRun: 'false' });
-      const done = await (isLong ? work(wish.method, path, wish.body, isOpen) : change<Partial<Change>>(wish.method, path, wish.body));
+      const done = await (isLong
+        ? work(wish.method, path, wish.body, isOpen)
+        : change<Partial<Change>>(wish.method, path, wish.body));
       await changed();
       if (location.pathname === page) {
         leave?.(done?.created?.[0] ?? '');
@@ -99,7 +101,11 @@ function withQuery({ path, query }: ChangeRequest, more: Record<string, string>)
 type Answer = Change | RemedyResult | RunLine | RunLine[];
 
 function useDryRun(wish: ChangeRequest | null) {
-  const { answer, isCurrent, problem, askAgain } = usePreview<Answer>(wish?.method ?? 'POST', wish && withQuery(wish, { dryRun: 'true' }), wish?.body);
+  const { answer, isCurrent, problem, askAgain } = usePreview<Answer>(
+    wish?.method ?? 'POST',
+    wish && withQuery(wish, { dryRun: 'true' }),
+    wish?.body,
+  );
   return { ...(answer && isCurrent && !problem ? dryRunOf(answer) : {}), problem, askAgain };
 }
 
@@ -121,11 +127,17 @@ function Steps({ plan, messages }: { plan: Plan; messages: Message[] }) {
   const lines = [...[...plan.expected, ...plan.notes].map(shown), ...warnings];
   return (
     <>
-      {plan.loss && <p className="error"><Text of={shown(plan.loss)} /></p>}
+      {plan.loss && (
+        <p className="error">
+          <Text of={shown(plan.loss)} />
+        </p>
+      )}
       {lines.length > 0 && (
         <ul className="preview" aria-label={t.plan.title}>
           {lines.map((line) => (
-            <li key={line.text}><Text of={line} /></li>
+            <li key={line.text}>
+              <Text of={line} />
+            </li>
           ))}
         </ul>
       )}
@@ -158,9 +170,12 @@ function Runs({ runs }: { runs: RunLine[] }) {
     <ul className="preview" aria-label={t.plan.title}>
       {runs.map((line) => (
         <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'dry-run' ? '' : 'error'}>
-          <strong>{actionName(line.verb, t)}</strong> {line.object ? address(line.host, line.object) : labelOf(line.host)}
+          <strong>{actionName(line.verb, t)}</strong>{' '}
+          {line.object ? address(line.host, line.object) : labelOf(line.host)}
           {line.result !== 'dry-run' && t.marks.aside(t.results[line.result] ?? line.result)}
-          <p className="hint"><Text of={localized(line.message, language)} /></p>
+          <p className="hint">
+            <Text of={localized(line.message, language)} />
+          </p>
         </li>
       ))}
     </ul>

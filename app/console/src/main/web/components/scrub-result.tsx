@@ -25,14 +25,26 @@ export function ScrubResult({ report }: { report: Report }) {
   const lines = [
     t.scrub.coverage(bytes(report.coveredBytes), bytes(report.uncoveredBytes)),
     affected.length === 0 ? clean : t.scrub.affected(String(affected.length)),
-    ...affected.slice(0, MAX_VOLUMES).map(({ name, damaged, repaired }) => (damaged.length > 0 ? t.scrub.damaged(name, describe(damaged, t)) : t.scrub.repaired(name, describe(repaired, t)))),
+    ...affected
+      .slice(0, MAX_VOLUMES)
+      .map(({ name, damaged, repaired }) =>
+        damaged.length > 0
+          ? t.scrub.damaged(name, describe(damaged, t))
+          : t.scrub.repaired(name, describe(repaired, t)),
+      ),
     ...report.modified.map((name) => t.scrub.modified(name)),
     ...report.damagedBackups.map((name) => t.scrub.damagedBackup(name)),
   ];
   return (
     <>
-      {lines.map((line) => <p key={line}>{line}</p>)}
-      {report.errors.map((error) => <p key={error} className="error" lang="en">{error}</p>)}
+      {lines.map((line) => (
+        <p key={line}>{line}</p>
+      ))}
+      {report.errors.map((error) => (
+        <p key={error} className="error" lang="en">
+          {error}
+        </p>
+      ))}
     </>
   );
 }

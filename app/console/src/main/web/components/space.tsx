@@ -24,7 +24,13 @@ export function SpaceSummary({ space, thresholds }: Of) {
       <p className="figure">
         {bytes(space.freeBytes)} <span>{t.space.freeOf(bytes(space.capacityBytes), percent(space.fullRatio, 1))}</span>
       </p>
-      <Bar label={t.capacity} whole={space.capacityBytes} fullRatio={space.fullRatio} thresholds={thresholds} shares={shares} />
+      <Bar
+        label={t.capacity}
+        whole={space.capacityBytes}
+        fullRatio={space.fullRatio}
+        thresholds={thresholds}
+        shares={shares}
+      />
       {hasReserved && <p className="hint">{t.space.reservedAbout}</p>}
     </>
   );
@@ -39,7 +45,14 @@ export function Fullness({ label, space, thresholds }: Of & { label: string }) {
   ];
   return (
     <span className="usage">
-      <Bar isSmall label={label} whole={space.capacityBytes} fullRatio={space.fullRatio} thresholds={thresholds} shares={shares} />
+      <Bar
+        isSmall
+        label={label}
+        whole={space.capacityBytes}
+        fullRatio={space.fullRatio}
+        thresholds={thresholds}
+        shares={shares}
+      />
       <span>{percent(space.fullRatio, 1)}</span>
     </span>
   );

@@ -5,7 +5,18 @@ import { Command, Fact } from './widgets.tsx';
 
 /** A task for the command line. Only the server knows how to spell it, and which options it needs there. */
 interface Task {
-  task: 'export' | 'mount' | 'change-key' | 'migrate' | 'copy' | 'restore-file' | 'salvage-backup' | 'move-pool' | 'upload' | 'add-repository' | 'serve-pool';
+  task:
+    | 'export'
+    | 'mount'
+    | 'change-key'
+    | 'migrate'
+    | 'copy'
+    | 'restore-file'
+    | 'salvage-backup'
+    | 'move-pool'
+    | 'upload'
+    | 'add-repository'
+    | 'serve-pool';
   /** Omitted for a task of the server as a whole. */
   system?: string;
   name?: string;
@@ -15,7 +26,9 @@ interface Task {
 /** Shows the command for a task, as a fact if it has a label. Shows nothing if the server has no such command. */
 export function Suggested({ label, task, system, name = '', path = '' }: Task & { label?: string }) {
   const query = new URLSearchParams({ task, name, path }).toString();
-  const command = useResource<Schemas['SuggestedCommand']>(`${system === undefined ? '/command' : at(system, 'command')}?${query}`).data?.command;
+  const command = useResource<Schemas['SuggestedCommand']>(
+    `${system === undefined ? '/command' : at(system, 'command')}?${query}`,
+  ).data?.command;
   if (!command) {
     return null;
   }

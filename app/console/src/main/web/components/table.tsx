@@ -95,8 +95,15 @@ function Rows<T>(props: TableProps<T> & { most: number }) {
 
   return (
     // A scroll container must be reachable by keyboard.
-    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex
-    <div className={`table ${isWhole ? 'whole' : ''} ${sorted.length > NO_BOX ? '' : 'few'}`} ref={box} onScroll={follow} tabIndex={0} role="region" aria-label={label}>
+    <div
+      className={`table ${isWhole ? 'whole' : ''} ${sorted.length > NO_BOX ? '' : 'few'}`}
+      ref={box}
+      onScroll={follow}
+      // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex
+      tabIndex={0}
+      role="region"
+      aria-label={label}
+    >
       <table aria-rowcount={sorted.length + 1}>
         <thead>
           <tr aria-rowindex={1}>
@@ -104,9 +111,7 @@ function Rows<T>(props: TableProps<T> & { most: number }) {
               <th
                 key={column.key}
                 className={style(column)}
-                aria-sort={
-                  column.key === sort.key ? (sort.isDescending ? 'descending' : 'ascending') : undefined
-                }
+                aria-sort={column.key === sort.key ? (sort.isDescending ? 'descending' : 'ascending') : undefined}
               >
                 {column.by ? (
                   <button
@@ -155,11 +160,7 @@ function Rows<T>(props: TableProps<T> & { most: number }) {
 function onKey(event: KeyboardEvent<HTMLElement>): void {
   const row = (event.target as Element).closest('tr');
   const next =
-    event.key === 'ArrowDown'
-      ? row?.nextElementSibling
-      : event.key === 'ArrowUp'
-        ? row?.previousElementSibling
-        : null;
+    event.key === 'ArrowDown' ? row?.nextElementSibling : event.key === 'ArrowUp' ? row?.previousElementSibling : null;
   const link = next?.querySelector('a');
   if (link) {
     event.preventDefault();
@@ -168,7 +169,9 @@ function onKey(event: KeyboardEvent<HTMLElement>): void {
 }
 
 function style<T>(column: Column<T>): string {
-  return [column.key === 'name' && 'name', column.isNumber && 'number', column.isExtra && 'extra'].filter(Boolean).join(' ');
+  return [column.key === 'name' && 'name', column.isNumber && 'number', column.isExtra && 'extra']
+    .filter(Boolean)
+    .join(' ');
 }
 
 function Spacer({ rows, columns }: { rows: number; columns: number }) {
@@ -180,11 +183,7 @@ function Spacer({ rows, columns }: { rows: number; columns: number }) {
 }
 
 /** Sorts the rows by a column. The sort is stable. */
-export function order<T>(
-  rows: T[],
-  columns: Column<T>[],
-  sort: { key: string; isDescending: boolean },
-): T[] {
+export function order<T>(rows: T[], columns: Column<T>[], sort: { key: string; isDescending: boolean }): T[] {
   const by = columns.find((column) => column.key === sort.key)?.by;
   if (!by) {
     return rows;

@@ -103,22 +103,31 @@ function notesOf(task: Task): string[] {
   if (isOfPolicy(task)) {
     return [task.title];
   }
-  return task.verb === 'migration.cancel' ? ((task.result as Schemas['CancelledMigration'] | null)?.notes ?? []) : damageOf(task).slice(0, MAX_NOTES);
+  return task.verb === 'migration.cancel'
+    ? ((task.result as Schemas['CancelledMigration'] | null)?.notes ?? [])
+    : damageOf(task).slice(0, MAX_NOTES);
 }
 
 /** The damage that a salvage or a verification of backups has found. */
 function damageOf({ verb, result }: Task): string[] {
   if (verb === 'repository.backup') {
-    return (result as Schemas['BackupResult'] | null)?.damage?.map(({ offset, lengthBytes }) => `bytes ${offset}–${offset + lengthBytes - 1} could not be salvaged`) ?? [];
+    return (
+      (result as Schemas['BackupResult'] | null)?.damage?.map(
+        ({ offset, lengthBytes }) => `bytes ${offset}–${offset + lengthBytes - 1} could not be salvaged`,
+      ) ?? []
+    );
   }
-  const report = verb === 'backup.verify' || verb === 'repository.verify' ? (result as Schemas['VerificationReport'] | null) : null;
+  const report =
+    verb === 'backup.verify' || verb === 'repository.verify' ? (result as Schemas['VerificationReport'] | null) : null;
   return report?.damage.map(({ message }) => message) ?? [];
 }
 
 /** Whether a verification or a scrub has left damage. */
 export function hasDamage(task: Task): boolean {
   const scrub = scrubOf(task);
-  return scrub ? scrub.mode !== 'accept' && scrub.affected.some(({ damaged }) => damaged.length > 0) : damageOf(task).length > 0;
+  return scrub
+    ? scrub.mode !== 'accept' && scrub.affected.some(({ damaged }) => damaged.length > 0)
+    : damageOf(task).length > 0;
 }
 
 /** Shows the progress or outcome of a task. */
@@ -136,11 +145,23 @@ export function TaskProgress({ task }: { task: Task }) {
   if (scrub) {
     return <ScrubResult report={scrub} />;
   }
-  return task.problem ? <Failure problem={problemOf(task.problem)} /> : notesOf(task).map((note) => <p key={note} lang="en">{note}</p>);
+  return task.problem ? (
+    <Failure problem={problemOf(task.problem)} />
+  ) : (
+    notesOf(task).map((note) => (
+      <p key={note} lang="en">
+        {note}
+      </p>
+    ))
+  );
 }
 
 export function StopTask({ task }: { task: Task }) {
   const { t } = useMessages();
   const stop = (): Promise<void> => change('DELETE', `/tasks/${task.id}`).then(() => refresh('/tasks'));
-  return useSession().may('operator') && task.state === 'running' && !isOfPolicy(task) && <Action label={t.tasks.cancel} of={titleOf(task, t)} onDo={stop} />;
+  return (
+    useSession().may('operator') &&
+    task.state === 'running' &&
+    !isOfPolicy(task) && <Action label={t.tasks.cancel} of={titleOf(task, t)} onDo={stop} />
+  );
 }

@@ -34,7 +34,11 @@ export const TONES: Record<Severity, Tone> = {
  * The status of a system, pool or volume: the severity of its worst alert, labeled with its health if that is the
  * cause.
  */
-export function Status({ of: { status, health = 'ok', healthReason } }: { of: { status: Level; health?: string; healthReason?: string } }) {
+export function Status({
+  of: { status, health = 'ok', healthReason },
+}: {
+  of: { status: Level; health?: string; healthReason?: string };
+}) {
   const { t } = useMessages();
   const isAlerted = status !== 'ok' && (health === 'ok' || health === 'unknown');
   return (
@@ -142,7 +146,13 @@ export function Usage({ label, used, whole, thresholds }: Fill & { label: string
   const { t } = useMessages();
   return (
     <span className="usage">
-      <Bar isSmall label={label} whole={whole} thresholds={thresholds} shares={[{ kind: 'used', label: t.used, value: used }]} />
+      <Bar
+        isSmall
+        label={label}
+        whole={whole}
+        thresholds={thresholds}
+        shares={[{ kind: 'used', label: t.used, value: used }]}
+      />
       <span>{percent(used, whole)}</span>
     </span>
   );

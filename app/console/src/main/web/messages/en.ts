@@ -2,7 +2,15 @@ const days = (count: number): string => (count === 1 ? '1 day' : `${count} days`
 
 export const en = {
   // The punctuation between texts
-  marks: { colon: ': ', comma: ', ', semicolon: '; ', list: ', ', ordinal: '. ', afterSentence: ' ', aside: (text: string): string => ` (${text})` },
+  marks: {
+    colon: ': ',
+    comma: ', ',
+    semicolon: '; ',
+    list: ', ',
+    ordinal: '. ',
+    afterSentence: ' ',
+    aside: (text: string): string => ` (${text})`,
+  },
 
   // Common
   loading: 'Loading…',
@@ -57,7 +65,8 @@ export const en = {
     usedAndReserved: (reserved: string, size: string): string => `used and ${reserved} reserved · size ${size}`,
     reservedAbout: 'Reserved space is set aside for thick volumes or thin pools, and is still empty.',
     exclusiveAbout: 'Exclusive space is what permanent deletion would free.',
-    replicas: (replicas: number): string => `Each byte counts once, at a replica count of ${replicas}, on the datanodes that are in service.`,
+    replicas: (replicas: number): string =>
+      `Each byte counts once, at a replica count of ${replicas}, on the datanodes that are in service.`,
   },
   forecast: 'Forecast',
   forecastBand: 'Forecast, with its likely range',
@@ -164,6 +173,8 @@ export const en = {
     'session.delete': 'Sign out',
     'session.password': 'Change a password',
     'channel.create': 'Add channel',
+    'channel.change': 'Change channel',
+    'channel.test': 'Test channel',
     'channel.delete': 'Delete channel',
     'growth-rule.create': 'Set auto-extend',
     'growth-rule.delete': 'Turn off auto-extend',
@@ -281,7 +292,8 @@ export const en = {
     password: 'Password',
     action: 'Sign in',
     with: (provider: string): string => `Sign in with ${provider}`,
-    first: 'No password, or lost the link? This command prints a new link. Run it on the server, in the directory of the pool if it has one.',
+    first:
+      'No password, or lost the link? This command prints a new link. Run it on the server, in the directory of the pool if it has one.',
   },
 
   password: {
@@ -300,7 +312,8 @@ export const en = {
     whatFills: 'Show space usage',
     earliest: 'First to be full',
     noDate: 'No date is forecast',
-    noDateAbout: 'A forecast needs growing usage and a few hours of history. Space that is already low raises an alert instead.',
+    noDateAbout:
+      'A forecast needs growing usage and a few hours of history. Space that is already low raises an alert instead.',
     between: (from: string, to: string): string => `${from} to ${to}`,
     noRange: 'no range yet',
   },
@@ -325,8 +338,12 @@ export const en = {
     security: 'Encryption',
     allowPrivate: 'Allow a private or loopback address',
     skipTest: 'Skip the test message',
+    test: 'Send test',
+    testAbout: 'This dialog closes when the receiver has accepted the message.',
+    replaceAbout: 'Addresses and secrets are never shown, so enter all settings again.',
     fields: {
       url: 'URL',
+      secret: 'Signing secret (optional)',
       token: 'Bearer token (optional)',
       server: 'Mail server',
       port: 'Port (optional)',
@@ -353,9 +370,16 @@ export const en = {
   },
   mounts: {
     mountedOn: 'Mounted on',
-    states: { unmounted: 'not mounted', 'read-write': 'writable', 'read-only': 'read-only', waiting: 'waiting for its server', failed: 'failed' },
+    states: {
+      unmounted: 'not mounted',
+      'read-write': 'writable',
+      'read-only': 'read-only',
+      waiting: 'waiting for its server',
+      failed: 'failed',
+    },
     growth: 'Auto-extend',
-    rule: (step: string, threshold: number, maximum: string): string => `by ${step} when ${threshold} % full; maximum: ${maximum}`,
+    rule: (step: string, threshold: number, maximum: string): string =>
+      `by ${step} when ${threshold} % full; maximum: ${maximum}`,
     setGrowth: 'Set auto-extend',
     removeGrowth: 'Turn off auto-extend',
     threshold: 'Usage threshold (%)',
@@ -385,7 +409,8 @@ export const en = {
   grants: {
     title: 'Grants',
     about: 'The machines, users and groups that may open this volume.',
-    notListening: 'Other machines cannot connect yet. Start the server with --nbd 0.0.0.0:10809, or set nbd_address on a gateway.',
+    notListening:
+      'Other machines cannot connect yet. Start the server with --nbd 0.0.0.0:10809, or set nbd_address on a gateway.',
     unsupported: 'Lumeo does not serve the volumes of this system, and so cannot grant them to other machines.',
     none: 'No grants',
     grant: 'Grant access',
@@ -474,7 +499,8 @@ export const en = {
       restSecret: 'Secret of that user',
       region: 'Region (optional)',
     },
-    addressHint: 's3://BUCKET/PREFIX, s3:https://HOST/BUCKET/PREFIX, rest:https://HOST/PATH, sftp:USER@HOST:PATH or a directory. An existing repository is opened.',
+    addressHint:
+      's3://BUCKET/PREFIX, s3:https://HOST/BUCKET/PREFIX, rest:https://HOST/PATH, sftp:USER@HOST:PATH or a directory. An existing repository is opened.',
     directoryHint: 'Unless server.trustAdministrators is set, add a directory on the server:',
     passwordHint: 'Keep a copy away from this server. It is never shown again, and nothing can be restored without it.',
     usedBy: (names: string): string => `policies: ${names}`,
@@ -493,9 +519,12 @@ export const en = {
     overdue: 'Backup is overdue',
     retention: 'Retention',
     changeRetention: 'Change retention',
+    stop: 'Stop backups',
+    stopAbout: 'The policy makes no more backups to this repository. The existing ones stay.',
     retentionAbout: 'The next backup permanently deletes the backups that no rule keeps. 0 turns a rule off.',
     someBackedUp: (count: number, total: number): string => `${count} of ${total} backed up`,
-    usage: (size: string, free: string | null): string => `${size} stored · ${free === null ? 'S3 does not report free space' : `${free} free on its disk`}`,
+    usage: (size: string, free: string | null): string =>
+      `${size} stored · ${free === null ? 'S3 does not report free space' : `${free} free on its disk`}`,
     byVolume: 'Backups by volume',
     now: 'Back up now',
     backUp: 'Back up',
@@ -517,7 +546,8 @@ export const en = {
     someVerified: (count: number, total: number): string => `${count} of ${total} verified`,
     someDamaged: (count: number, total: number): string => `${count} of ${total} damaged`,
     restore: 'Restore',
-    restoreAbout: (time: string, size: string): string => `Creates a new volume with the data of ${time}. It needs up to ${size}, and overwrites nothing.`,
+    restoreAbout: (time: string, size: string): string =>
+      `Creates a new volume with the data of ${time}. It needs up to ${size}, and overwrites nothing.`,
     restoreDamaged: 'This backup is damaged. To restore its intact parts, run this command on the server.',
     forgetAbout: 'The backup is deleted permanently. Other backups are not affected.',
   },
@@ -568,11 +598,13 @@ export const en = {
     path: 'Path of the file',
     pathHint: 'From the root of its file system: /etc/fstab, or 2:/etc/fstab for a partition',
     download: 'Download',
-    downloadLimits: 'This downloads one file of up to 256 MiB, and the server needs root on the snapshot’s host. Browse files and File history have no size limit. You can also run this as root:',
+    downloadLimits:
+      'This downloads one file of up to 256 MiB, and the server needs root on the snapshot’s host. Browse files and File history have no size limit. You can also run this as root:',
     restoreCommand: 'Restore a file or directory; PATH is its path in the volume',
     copy: 'Copy elsewhere',
     target: 'Target pool',
-    otherTargets: 'The server copies only to the systems of its configuration. For another directory, disk or machine (HOST:), run this:',
+    otherTargets:
+      'The server copies only to the systems of its configuration. For another directory, disk or machine (HOST:), run this:',
     copyCommand: 'Copy it to a directory, a disk or another machine (HOST:)',
   },
 
@@ -583,16 +615,19 @@ export const en = {
     copies: 'Copies',
     promotedAs: 'Promoted as',
     promote: 'Promote',
-    promoteAbout: 'The newest copy becomes a writable volume. Further copies of the original are refused until you fail back or delete that volume.',
+    promoteAbout:
+      'The newest copy becomes a writable volume. Further copies of the original are refused until you fail back or delete that volume.',
     failBack: 'Fail back',
-    failBackAbout: 'Stop using both volumes first. The original gets the content of this volume, and a snapshot keeps what it had. This volume is kept under another name.',
+    failBackAbout:
+      'Stop using both volumes first. The original gets the content of this volume, and a snapshot keeps what it had. This volume is kept under another name.',
     system: 'System of the original',
     otherSystems: 'The server fails back only to the systems of its configuration. For another, use the command line.',
   },
   migration: {
     move: 'Move',
     start: 'Start moving',
-    startAbout: 'The volume stays in use while it is copied, and changes are transferred every 15 minutes. It moves only when you finish.',
+    startAbout:
+      'The volume stays in use while it is copied, and changes are transferred every 15 minutes. It moves only when you finish.',
     name: 'Name on the target',
     movesTo: (address: string): string => `Moving to ${address}`,
     about: 'You can keep using the volume. Finish when its clients can be stopped.',
@@ -629,18 +664,25 @@ export const en = {
 
   diskErrors: {
     clear: 'Clear disk errors',
-    counts: (reads: number, writes: number, flushes: number) => `The disk has had ${reads} read, ${writes} write and ${flushes} flush errors.`,
+    counts: (reads: number, writes: number, flushes: number) =>
+      `The disk has had ${reads} read, ${writes} write and ${flushes} flush errors.`,
     about: 'Clearing the counts repairs nothing. To replace the disk, run this command on the server.',
   },
   scrub: {
     action: 'Scrub',
     about: 'Verifies all data: a Lumeo pool against its checksums, and LVM against its backups. The pool stays in use.',
     mode: 'If data is damaged',
-    modes: { check: 'Report it', repair: 'Repair it', 'repair-copies': 'Repair it and its copies', accept: 'Accept it' },
+    modes: {
+      check: 'Report it',
+      repair: 'Repair it',
+      'repair-copies': 'Repair it and its copies',
+      accept: 'Accept it',
+    },
     hints: {
       check: 'Damaged data is never backed up or copied.',
       repair: 'Uses any backup or copy that has the right data.',
-      'repair-copies': 'Also overwrites identical sectors in blocks that were written later, even if a client wrote them.',
+      'repair-copies':
+        'Also overwrites identical sectors in blocks that were written later, even if a client wrote them.',
       accept: 'The damaged data counts as valid from now on, and can no longer be repaired.',
     },
     coverage: (covered: string, uncovered: string) => `${covered} verified, ${uncovered} without checksums`,
@@ -671,7 +713,9 @@ export const en = {
     mapSays: (used: string, all: string): string => `${used} of ${all} cells contain data`,
     mapPart: (size: string): string => `${size} in each cell`,
     takers: 'Largest volumes',
-    fullAt: (at: string, from: string, to: string): string => `Full around ${at}, most likely between ${from} and ${to}.`,
+    orphans: 'Snapshots of deleted volumes',
+    fullAt: (at: string, from: string, to: string): string =>
+      `Full around ${at}, most likely between ${from} and ${to}.`,
     notFull: 'Not expected to be full.',
     growsDaily: (size: string): string => `It grows by ${size} a day.`,
     shrinksDaily: (size: string): string => `It shrinks by ${size} a day.`,
@@ -743,7 +787,8 @@ export const en = {
     maintenance: 'Maintenance',
     resume: 'Resume',
     decommission: 'Decommission',
-    decommissionAbout: 'Its replicas are moved to other datanodes; then it can be stopped and removed. Resume ends this at any time.',
+    decommissionAbout:
+      'Its replicas are moved to other datanodes; then it can be stopped and removed. Resume ends this at any time.',
     remove: 'Remove',
     removeAbout: {
       master: 'The master leaves the Raft group and no longer counts toward the quorum.',
@@ -765,10 +810,16 @@ export const en = {
       thin: { own: 'Exclusive, thin: uses only written space', shared: 'Shared, thin: uses only written space' },
       thick: { own: 'Exclusive, thick: fully reserved', shared: 'Shared, thick: fully reserved' },
     },
-    part: (extents: string, replicas: string, held: string): string => `Extents: ${extents} · replicas: ${replicas} · data in them: ${held}`,
+    part: (extents: string, replicas: string, held: string): string =>
+      `Extents: ${extents} · replicas: ${replicas} · data in them: ${held}`,
     debt: (size: string): string => `${size} could not be reserved, as the pool was too full.`,
     effects: 'Effect of operations on raw space',
-    actions: { snapshot: 'A snapshot', 'thin-clone': 'A thin clone', 'thick-clone': 'A thick clone', delete: 'Permanent deletion' },
+    actions: {
+      snapshot: 'A snapshot',
+      'thin-clone': 'A thin clone',
+      'thick-clone': 'A thick clone',
+      delete: 'Permanent deletion',
+    },
     atOnce: 'Immediately.',
     later: (size: string): string => `After the next space scan; ${size} immediately.`,
     whenWritten: (size: string): string => `Later ${size}, if every shared extent is written to.`,
@@ -798,12 +849,23 @@ export const en = {
     throughput: 'Throughput',
     latency: 'Latency',
     diskLatency: 'Disk latency',
-    lines: { read: 'Read', write: 'Write', flush: 'Flush', stall: 'Hanging request', disk: 'Slowest disk' } as Record<string, string>,
+    lines: { read: 'Read', write: 'Write', flush: 'Flush', stall: 'Hanging request', disk: 'Slowest disk' } as Record<
+      string,
+      string
+    >,
     noHistory: 'No I/O was measured in this period.',
     busiest: 'Busiest volumes and jobs',
     volumes: 'Busiest volumes',
     jobs: 'Busiest jobs',
-    jobTypes: { backup: 'Backup', restore: 'Restore', scrub: 'Scrub', copy: 'Replication', move: 'Pool move', repair: 'Repair', tiering: 'Tiering' } as Record<string, string>,
+    jobTypes: {
+      backup: 'Backup',
+      restore: 'Restore',
+      scrub: 'Scrub',
+      copy: 'Replication',
+      move: 'Pool move',
+      repair: 'Repair',
+      tiering: 'Tiering',
+    } as Record<string, string>,
     throttled: 'Throttled',
     stalled: (time: string) => `hanging for ${time}`,
     idle: 'No I/O of a volume or job is being measured.',
@@ -843,6 +905,7 @@ export const en = {
   policies: {
     about: 'Snapshot schedules and retention.',
     none: 'No policies yet',
+    matchesNothing: 'Matches no volume',
     noneNext: 'A policy takes snapshots on a schedule and deletes old ones.',
     create: 'New policy',
     createFor: (name: string): string => `Snapshot ${name} regularly`,
@@ -890,7 +953,8 @@ export const en = {
     nextTen: 'Next ten runs',
     calendar: 'Retention preview',
     calendarAbout: 'Select a day to see which snapshots are kept, and why.',
-    truncated: (moment: string): string => `This preview ends at ${moment}: later snapshots and deletions are not shown.`,
+    truncated: (moment: string): string =>
+      `This preview ends at ${moment}: later snapshots and deletions are not shown.`,
     keptFor: (count: number | null): string => (count === null ? 'years' : `${count} d`),
     keptOn: (date: string, count: number): string => `${date}: ${count} kept`,
     keptNothing: 'No snapshot of this day is kept.',
@@ -1031,7 +1095,8 @@ export const en = {
     configuration: 'Configuration',
     configurationAbout: 'The file lumeo.yaml: systems, policies, growth, alerts. It is checked while you type.',
     saveConfiguration: 'Save the configuration',
-    changedMeanwhile: 'Another user has changed the configuration. Copy your edits, reload the page, and apply them again.',
+    changedMeanwhile:
+      'Another user has changed the configuration. Copy your edits, reload the page, and apply them again.',
     line: (line: number): string => `Line ${line}`,
     history: 'History',
     noHistory: 'No earlier versions',

@@ -3,7 +3,15 @@ import type { Messages } from './index.ts';
 const days = (count: number): string => `${count} 天`;
 
 export const zh: Messages = {
-  marks: { colon: '：', comma: '，', semicolon: '；', list: '、', ordinal: '．', afterSentence: '', aside: (text) => `（${text}）` },
+  marks: {
+    colon: '：',
+    comma: '，',
+    semicolon: '；',
+    list: '、',
+    ordinal: '．',
+    afterSentence: '',
+    aside: (text) => `（${text}）`,
+  },
 
   loading: '正在加载…',
   working: '正在处理…',
@@ -161,6 +169,8 @@ export const zh: Messages = {
     'session.delete': '退出登录',
     'session.password': '修改密码',
     'channel.create': '添加渠道',
+    'channel.change': '修改渠道',
+    'channel.test': '测试渠道',
     'channel.delete': '删除渠道',
     'growth-rule.create': '设置自动扩容',
     'growth-rule.delete': '关闭自动扩容',
@@ -321,8 +331,12 @@ export const zh: Messages = {
     security: '加密方式',
     allowPrivate: '允许内网或回环地址',
     skipTest: '跳过测试消息',
+    test: '发送测试',
+    testAbout: '接收方接受消息后，此对话框会关闭。',
+    replaceAbout: '地址和密钥不会显示，请重新输入全部设置。',
     fields: {
       url: '网址',
+      secret: '签名密钥（可选）',
       token: 'Bearer 令牌（可选）',
       server: '邮件服务器',
       port: '端口（可选）',
@@ -349,9 +363,16 @@ export const zh: Messages = {
   },
   mounts: {
     mountedOn: '挂载点',
-    states: { unmounted: '未挂载', 'read-write': '可写', 'read-only': '只读', waiting: '正在等待服务器', failed: '已故障' },
+    states: {
+      unmounted: '未挂载',
+      'read-write': '可写',
+      'read-only': '只读',
+      waiting: '正在等待服务器',
+      failed: '已故障',
+    },
     growth: '自动扩容',
-    rule: (step: string, threshold: number, maximum: string): string => `使用率达到 ${threshold}% 时扩容 ${step}；上限：${maximum}`,
+    rule: (step: string, threshold: number, maximum: string): string =>
+      `使用率达到 ${threshold}% 时扩容 ${step}；上限：${maximum}`,
     setGrowth: '设置自动扩容',
     removeGrowth: '关闭自动扩容',
     threshold: '使用率阈值（%）',
@@ -470,7 +491,8 @@ export const zh: Messages = {
       restSecret: '该用户的口令',
       region: '区域（可选）',
     },
-    addressHint: 's3://BUCKET/PREFIX、s3:https://HOST/BUCKET/PREFIX、rest:https://HOST/PATH、sftp:USER@HOST:PATH 或目录。已有的仓库会被直接打开。',
+    addressHint:
+      's3://BUCKET/PREFIX、s3:https://HOST/BUCKET/PREFIX、rest:https://HOST/PATH、sftp:USER@HOST:PATH 或目录。已有的仓库会被直接打开。',
     directoryHint: '除非设置了 server.trustAdministrators，否则请在服务器上添加目录：',
     passwordHint: '请在此服务器之外保存一份。密码不会再次显示，没有它就无法恢复任何数据。',
     usedBy: (names) => `策略：${names}`,
@@ -489,9 +511,12 @@ export const zh: Messages = {
     overdue: '备份已逾期',
     retention: '保留规则',
     changeRetention: '修改保留规则',
+    stop: '停止备份',
+    stopAbout: '该策略不再备份到此仓库。已有的备份会保留。',
     retentionAbout: '下一次备份会永久删除不被任何规则保留的备份。0 表示关闭该规则。',
     someBackedUp: (count: number, total: number): string => `已备份 ${count} 个，共 ${total} 个`,
-    usage: (size: string, free: string | null): string => `已存储 ${size} · ${free === null ? 'S3 不报告可用空间' : `磁盘可用 ${free}`}`,
+    usage: (size: string, free: string | null): string =>
+      `已存储 ${size} · ${free === null ? 'S3 不报告可用空间' : `磁盘可用 ${free}`}`,
     byVolume: '各卷的备份',
     now: '立即备份',
     backUp: '备份',
@@ -564,7 +589,8 @@ export const zh: Messages = {
     path: '文件路径',
     pathHint: '从其文件系统的根目录算起：/etc/fstab；指定分区则写 2:/etc/fstab',
     download: '下载',
-    downloadLimits: '此处可下载一个不超过 256 MiB 的文件，服务器需要快照所在主机的 root 权限。“浏览文件”和“文件历史”没有大小限制。也可以以 root 身份运行：',
+    downloadLimits:
+      '此处可下载一个不超过 256 MiB 的文件，服务器需要快照所在主机的 root 权限。“浏览文件”和“文件历史”没有大小限制。也可以以 root 身份运行：',
     restoreCommand: '找回文件或文件夹；PATH 是它在卷中的路径',
     copy: '复制到别处',
     target: '目标存储池',
@@ -600,7 +626,8 @@ export const zh: Messages = {
     wait: '先追上进度，再等待不再有人使用它，最多 10 分钟',
     cancel: '放弃迁移',
     cancelAbout: '已复制的内容将被删除。卷留在原处。',
-    cancelLateAbout: '卷可能已经迁移。那样的话，新卷继续使用，旧卷改名后保留；否则已复制的内容将被删除。删除任何一个卷之前，请先查看结果。',
+    cancelLateAbout:
+      '卷可能已经迁移。那样的话，新卷继续使用，旧卷改名后保留；否则已复制的内容将被删除。删除任何一个卷之前，请先查看结果。',
     moved: '此卷已迁移',
     movedAbout: '这是旧卷。请使用新地址；不再需要时可以删除此卷。',
     newAddress: '新地址',
@@ -623,7 +650,8 @@ export const zh: Messages = {
 
   diskErrors: {
     clear: '清除磁盘错误',
-    counts: (reads, writes, flushes) => `磁盘发生了 ${reads} 次读取错误、${writes} 次写入错误和 ${flushes} 次刷新错误。`,
+    counts: (reads, writes, flushes) =>
+      `磁盘发生了 ${reads} 次读取错误、${writes} 次写入错误和 ${flushes} 次刷新错误。`,
     about: '清除计数不会修复任何数据。要更换磁盘，请在服务器上运行此命令。',
   },
   scrub: {
@@ -665,6 +693,7 @@ export const zh: Messages = {
     mapSays: (used, all) => `${all} 个部分中有 ${used} 个存有数据`,
     mapPart: (size) => `每格 ${size}`,
     takers: '占用最多的卷',
+    orphans: '已删除卷的快照',
     fullAt: (at, from, to) => `预计 ${at} 左右写满，范围 ${from} 至 ${to}。`,
     notFull: '没有写满的趋势。',
     growsDaily: (size) => `每天增长 ${size}。`,
@@ -702,11 +731,19 @@ export const zh: Messages = {
     disk: (name: string, held: string, size: string): string => `${name} 存有 ${held}，共 ${size}`,
     asyncWal: '异步 WAL：断电可能丢失最后几秒已刷新的写入。',
     failedDisk: (name: string, why: string): string => `${name} 已故障：${why}`,
-    spaceAbout: (allocated, size, held, reserve) => `裸空间（所有副本合计）：共 ${size}，已分配 ${allocated}，磁盘实际占用 ${held}，修复余量 ${reserve}。`,
+    spaceAbout: (allocated, size, held, reserve) =>
+      `裸空间（所有副本合计）：共 ${size}，已分配 ${allocated}，磁盘实际占用 ${held}，修复余量 ${reserve}。`,
     failedSpace: (size: string): string => `有 ${size} 目前无法使用。`,
     healing: '修复',
     counts: { extents: '区段', degraded: '副本不足', unavailable: '不可用', damaged: '已损坏' },
-    purposes: { repair: '修复', 'catch-up': '追赶', decommission: '退役', rebalance: '再平衡', 'erasure-coding': '纠删编码', rebuild: '重建' },
+    purposes: {
+      repair: '修复',
+      'catch-up': '追赶',
+      decommission: '退役',
+      rebalance: '再平衡',
+      'erasure-coding': '纠删编码',
+      rebuild: '重建',
+    },
     copying: (extent: string, node: string, left: string): string => `区段 ${extent} 复制到 ${node}，还剩 ${left}`,
     waiting: (extents: string): string => `等待中的区段：${extents}`,
     rebalance: '再平衡',
@@ -751,7 +788,8 @@ export const zh: Messages = {
       thin: { own: '独占，精简：按实际数据计', shared: '共享，精简：按实际数据计' },
       thick: { own: '独占，厚置备：按完整大小计', shared: '共享，厚置备：按完整大小计' },
     },
-    part: (extents: string, replicas: string, held: string): string => `区段：${extents} · 副本：${replicas} · 其中数据：${held}`,
+    part: (extents: string, replicas: string, held: string): string =>
+      `区段：${extents} · 副本：${replicas} · 其中数据：${held}`,
     debt: (size: string): string => `存储池过满，有 ${size} 未能预留。`,
     effects: '各操作对裸空间的影响',
     actions: { snapshot: '创建快照', 'thin-clone': '精简克隆', 'thick-clone': '厚置备克隆', delete: '彻底删除' },
@@ -789,7 +827,15 @@ export const zh: Messages = {
     busiest: '最繁忙的卷和作业',
     volumes: '最繁忙的卷',
     jobs: '最繁忙的作业',
-    jobTypes: { backup: '备份', restore: '恢复', scrub: '数据校验', copy: '复制', move: '迁移存储池', repair: '修复', tiering: '数据分层' },
+    jobTypes: {
+      backup: '备份',
+      restore: '恢复',
+      scrub: '数据校验',
+      copy: '复制',
+      move: '迁移存储池',
+      repair: '修复',
+      tiering: '数据分层',
+    },
     throttled: '限速等待',
     stalled: (time: string) => `已挂起 ${time}`,
     idle: '当前没有测得卷或作业的读写。',
@@ -829,6 +875,7 @@ export const zh: Messages = {
   policies: {
     about: '何时创建快照，以及保留多久。',
     none: '还没有策略',
+    matchesNothing: '未匹配任何卷',
     noneNext: '策略按时创建快照并删除旧快照，无需有人记着。',
     create: '新建策略',
     createFor: (name) => `定时创建 ${name} 的快照`,
@@ -863,7 +910,8 @@ export const zh: Messages = {
     },
     classic: {
       title: 'LVM 传统快照',
-      cost: (volumes, kept, writes) => `${volumes}：保留 ${kept} 个时，快照后对一个块的首次写入最多产生 ${writes} 次写入。精简卷没有这项开销。`,
+      cost: (volumes, kept, writes) =>
+        `${volumes}：保留 ${kept} 个时，快照后对一个块的首次写入最多产生 ${writes} 次写入。精简卷没有这项开销。`,
       perOrigin: '每个卷的上限',
       perOriginHint: 'snapshot.perOrigin。每个传统快照都会减慢写入。',
       onOriginGrowth: '卷需要扩容时',

@@ -13,7 +13,7 @@ import { Command, State, TONES, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { find, useStorage, useSystemLabel } from '../storage.ts';
-import { titleOf, translated } from '../problem-text.ts';
+import { titleOf, translate } from '../server-text.ts';
 import { useMessages } from '../messages/index.ts';
 import { Channels } from './channels.tsx';
 
@@ -28,9 +28,9 @@ export function AlertsPage() {
       <Loaded of={alerts}>
         {(all) => {
           const now = all
-            .filter((alert) => alert.state !== 'resolved')
+            .filter((alert) => !isOver(alert))
             .toSorted((a, b) => RANK[a.severity] - RANK[b.severity] || b.since.localeCompare(a.since));
-          const before = all.filter((alert) => alert.state === 'resolved');
+          const before = all.filter(isOver);
           return (
             <>
               {now.length === 0 ? (
@@ -61,12 +61,18 @@ export function AlertsPage() {
 
 /** The alerts whose condition holds now, pending ones included, and the notes. */
 export function useActiveAlerts(): Alert[] {
-  return useResource<Alert[]>('/alerts').data?.filter(({ state, severity, status }) => status !== 'ok' || (severity === 'info' && state === 'firing')) ?? [];
+  return (
+    useResource<Alert[]>('/alerts').data?.filter(
+      ({ state, severity, status }) => status !== 'ok' || (severity === 'info' && state === 'firing'),
+    ) ?? []
+  );
 }
 
 /** The alerts of one system, or of one of its pools or volumes. */
 export function AlertsOf({ system, subject }: { system: string; subject?: string }) {
-  const alerts = useActiveAlerts().filter((alert) => alert.system === system && (subject ?? alert.subject) === alert.subject);
+  const alerts = useActiveAlerts().filter(
+    (alert) => alert.system === system && (subject ?? alert.subject) === alert.subject,
+  );
   return alerts.length > 0 && <Alerts alerts={alerts} />;
 }
 
@@ -80,26 +86,39 @@ export function Alerts({ alerts }: { alerts: Alert[] }) {
   );
 }
 
+/** An alert keeps firing for some minutes after its condition has ended, so that it does not flap. */
+function isOver({ state, severity, status }: Alert): boolean {
+  return state === 'resolved' || (state === 'firing' && severity !== 'info' && status === 'ok');
+}
+
 function AlertItem({ alert }: { alert: Alert }) {
   const { t, language } = useMessages();
   const labelOf = useSystemLabel();
   const title = titleOf(alert.problem, language);
-  const meaning = translated(alert.problem.code, 'meaning', {}, language);
-  const isOver = alert.state === 'resolved';
-  const remarks = [alert.state !== 'firing' && t.alerts.states[alert.state], alert.silencedBy && t.alerts.silenced].filter(Boolean);
+  const meaning = translate('problems', `${alert.problem.code}.meaning`, language);
+  const isPast = isOver(alert);
+  const remarks = [
+    isPast ? t.alerts.states.resolved : alert.state !== 'firing' && t.alerts.states[alert.state],
+    alert.silencedBy && t.alerts.silenced,
+  ].filter(Boolean);
   return (
     <li className={alert.silencedBy ? 'silenced' : alert.severity} data-alert={alert.id}>
-      <State tone={isOver ? 'quiet' : TONES[alert.severity]}>{t.severities[alert.severity]}</State>
+      <State tone={isPast ? 'quiet' : TONES[alert.severity]}>{t.severities[alert.severity]}</State>
       <div>
         <strong>{title}</strong>
         {remarks.length > 0 && ` · ${remarks.join(' · ')}`}
         <p>{meaning ?? withLocalTimes(alert.detail, language)}</p>
         {meaning && alert.problem.detail && <p lang="en">{withLocalTimes(alert.problem.detail, language)}</p>}
-        {!isOver && (
+        {!isPast && (
           <ul className="steps">
             {alert.remedies.map((remedy, place) => (
               // A size that changes must not close the dialog.
-              <RemedyItem key={`${remedy.change} ${remedy.volume}`} alert={alert} remedy={remedy} isBest={place === 0} />
+              <RemedyItem
+                key={`${remedy.change} ${remedy.volume}`}
+                alert={alert}
+                remedy={remedy}
+                isBest={place === 0}
+              />
             ))}
             {adviceOf(alert).map((step) => (
               <Step key={step.text} {...step} />
@@ -110,8 +129,12 @@ function AlertItem({ alert }: { alert: Alert }) {
       <div className="where">
         {alert.system && <Link href={to('hosts', alert.system)}>{labelOf(alert.system)}</Link>}
         <Time at={alert.since} />
-        {!isOver && !alert.silencedBy && (
-          <Opener label={t.alerts.silence} of={title} dialog={(onClose) => <SilenceAlert alert={alert} onClose={onClose} />} />
+        {!isPast && !alert.silencedBy && (
+          <Opener
+            label={t.alerts.silence}
+            of={title}
+            dialog={(onClose) => <SilenceAlert alert={alert} onClose={onClose} />}
+          />
         )}
       </div>
     </li>
@@ -125,7 +148,11 @@ function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; i
   const volume = find(useStorage('volumes', alert.system).data, uuid);
   const snapshot = find(useStorage('snapshots', alert.system).data, uuid);
   const trashed = find(useStorage('trash', alert.system).data, uuid);
-  const name = remedy.policy ?? (remedy.volume === null ? alert.object || labelOf(alert.system) : ((volume ?? snapshot)?.name ?? trashed?.originalName ?? '…'));
+  const name =
+    remedy.policy ??
+    (remedy.volume === null
+      ? alert.object || labelOf(alert.system)
+      : ((volume ?? snapshot)?.name ?? trashed?.originalName ?? '…'));
   const action = t.actions[remedy.action];
   const size = bytes(remedy.sizeBytes);
   const label = remedy.sizeBytes === null ? t.changes.of(action, name) : t.alerts.toSize(action, size);
@@ -184,7 +211,12 @@ function SilenceAlert({ alert, onClose }: Closing & { alert: Alert }) {
         <strong>{titleOf(alert.problem, language)}</strong>
       </p>
       <p>{t.alerts.silenceAbout}</p>
-      <Choice label={t.alerts.howLong} value={hours} onChange={setHours} of={HOURS.map((each) => [each, each < 48 ? t.hours(each) : t.days(each / 24)])} />
+      <Choice
+        label={t.alerts.howLong}
+        value={hours}
+        onChange={setHours}
+        of={HOURS.map((each) => [each, each < 48 ? t.hours(each) : t.days(each / 24)])}
+      />
       <TextField label={t.alerts.why} value={comment} onChange={setComment} />
     </Dialog>
   );
@@ -193,7 +225,8 @@ function SilenceAlert({ alert, onClose }: Closing & { alert: Alert }) {
 function SilenceLine({ silence }: { silence: Silence }) {
   const { t } = useMessages();
   const { may } = useSession();
-  const end = (): Promise<void> => change('DELETE', to('silences', silence.id)).then(() => refresh('/alerts', '/silences', '/overview'));
+  const end = (): Promise<void> =>
+    change('DELETE', to('silences', silence.id)).then(() => refresh('/alerts', '/silences', '/overview'));
   return (
     <Line title={silence.comment} about={`${silence.matchers.join(t.marks.list)} · ${silence.author}`}>
       <span>

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'react';
 import { useResource } from '../api/live.ts';
 import type { AuditRecord, Schemas } from '../api/model.ts';
 import { change, get } from '../api/request.ts';
-import { actionName, isIntent, named } from '../audit-actions.ts';
+import { actionName, isIntent, nameIn, searchTerms } from '../audit-actions.ts';
 import { commandLine, count, moment } from '../format.ts';
 import { Action } from '../components/action.tsx';
 import { Check } from '../components/dialog.tsx';
@@ -25,19 +25,18 @@ export function AuditPage() {
     const asking = window.setTimeout(() => setQuery(text), 250);
     return () => window.clearTimeout(asking);
   }, [text]);
-  const first = `/audit?limit=${PAGE}&summary=${!showsAll}${query ? `&text=${encodeURIComponent(query)}` : ''}`;
+  const first = `/audit?limit=${PAGE}&summary=${!showsAll}${query ? `&text=${encodeURIComponent(searchTerms(query, t))}` : ''}`;
   const records = useResource<AuditRecord[]>(first);
   const verify = (): Promise<void> => change<Verdict>('POST', '/audit/verify').then(setVerdict);
   return (
     <Page title={t.pages.audit} about={t.audit.about} actions={<Action label={t.audit.verify} onDo={verify} />}>
       {verdict && (
         <p className="calm" role="status">
-          <State tone={verdict.valid ? 'good' : 'critical'}>
-            {verdict.valid ? t.audit.valid : t.audit.broken}
-          </State>{' '}
+          <State tone={verdict.valid ? 'good' : 'critical'}>{verdict.valid ? t.audit.valid : t.audit.broken}</State>{' '}
           {verdict.problem ? verdict.problem : t.audit.validAbout(count(verdict.entries, language))}
           {verdict.withoutOutcome.length > 0 &&
-            t.marks.afterSentence + t.audit.withoutOutcome(verdict.withoutOutcome.map((line) => line.sequence).join(t.marks.list))}
+            t.marks.afterSentence +
+              t.audit.withoutOutcome(verdict.withoutOutcome.map((line) => line.sequence).join(t.marks.list))}
         </p>
       )}
       <div className="filter">
@@ -91,10 +90,12 @@ function Record({ record }: { record: AuditRecord }) {
           <time dateTime={record.at}>{moment(record.at, language)}</time>
           <span className="actor">{actorLabel(record.actor)}</span>
           <span>
-            <strong>{actionName(record.verb, t)}</strong> {named(record.object)}
+            <strong>{actionName(record.verb, t)}</strong> {nameIn(record)}
             {record.reason && <small lang="en">{record.reason}</small>}
           </span>
-          {!isIntent(record.verb) && <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>}
+          {!isIntent(record.verb) && (
+            <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>
+          )}
         </summary>
         <Facts>
           <Fact name={t.audit.sequence}>{record.sequence}</Fact>

@@ -35,38 +35,69 @@ function useTask(): (path: string, body: unknown) => Promise<null> {
 
 export function AddRepository({ onClose }: Closing) {
   const { t } = useMessages();
-  const [typed, setTyped] = useState({ name: '', address: '', password: '', repeated: '', accessKeyId: '', secretAccessKey: '', region: '' });
+  const [typed, setTyped] = useState({
+    name: '',
+    address: '',
+    password: '',
+    repeated: '',
+    accessKeyId: '',
+    secretAccessKey: '',
+    region: '',
+  });
   const { name, address, password, repeated, accessKeyId, secretAccessKey, region } = typed;
   // These need access to the server's files or SSH keys.
   const isOfHost = /^(\/|sftp:)/.test(address);
   const isRest = address.startsWith('rest:');
-  const field = (key: keyof typeof typed) => ({ label: t.backups.fields[key], value: typed[key], onChange: (value: string) => setTyped({ ...typed, [key]: value }) });
+  const field = (key: keyof typeof typed) => ({
+    label: t.backups.fields[key],
+    value: typed[key],
+    onChange: (value: string) => setTyped({ ...typed, [key]: value }),
+  });
   // Otherwise a browser fills in the console's own password.
   const secret = { type: 'password', autoComplete: 'new-password' };
-  const access = isOfHost ? {} : { accessKeyId: accessKeyId || null, secretAccessKey: secretAccessKey || null, region: region || null };
-  const add = (): Promise<void> => change('POST', '/repositories', { name, address, password, ...access }).then(() => refresh('/repositories', '/configuration'));
+  const access = { accessKeyId: accessKeyId || null, secretAccessKey: secretAccessKey || null, region: region || null };
+  const add = (): Promise<void> =>
+    change('POST', '/repositories', { name, address, password, ...access }).then(() =>
+      refresh('/repositories', '/configuration'),
+    );
   return (
-    <Dialog title={t.backups.add} action={t.save} isReady={Boolean(name && address && password) && password === repeated} onClose={onClose} onDo={add}>
+    <Dialog
+      title={t.backups.add}
+      action={t.save}
+      isReady={!isOfHost && Boolean(name && address && password) && password === repeated}
+      onClose={onClose}
+      onDo={add}
+    >
       <TextField {...field('name')} />
-      <TextField {...field('address')} hint={address.startsWith('/') ? t.backups.directoryHint : t.backups.addressHint} />
+      <TextField
+        {...field('address')}
+        hint={address.startsWith('/') ? t.backups.directoryHint : t.backups.addressHint}
+      />
       {isOfHost ? (
         <Suggested task="add-repository" name={name} path={address} />
       ) : (
         <>
           <TextField {...field('accessKeyId')} {...(isRest && { label: t.backups.fields.restUser })} />
-          <TextField {...field('secretAccessKey')} {...secret} {...(isRest && { label: t.backups.fields.restSecret })} />
+          <TextField
+            {...field('secretAccessKey')}
+            {...secret}
+            {...(isRest && { label: t.backups.fields.restSecret })}
+          />
           {!isRest && <TextField {...field('region')} />}
+          <TextField {...field('password')} {...secret} hint={t.backups.passwordHint} />
+          <TextField {...field('repeated')} {...secret} />
         </>
       )}
-      <TextField {...field('password')} {...secret} hint={t.backups.passwordHint} />
-      <TextField {...field('repeated')} {...secret} />
     </Dialog>
   );
 }
 
 export function RemoveRepository({ name }: { name: string }) {
   const { t } = useMessages();
-  const remove = (): Promise<void> => change('DELETE', to('repositories', name)).then(() => go('/backups')).then(() => refresh('/repositories'));
+  const remove = (): Promise<void> =>
+    change('DELETE', to('repositories', name))
+      .then(() => go('/backups'))
+      .then(() => refresh('/repositories'));
   const dialog = (onClose: () => void) => (
     <Dialog title={t.changes.of(t.backups.remove, name)} action={t.backups.remove} onClose={onClose} onDo={remove}>
       <p>{t.backups.removeAbout}</p>
@@ -78,7 +109,12 @@ export function RemoveRepository({ name }: { name: string }) {
 export function Prune({ repository }: { repository: string }) {
   const { t } = useMessages();
   const dialog = (onClose: () => void) => (
-    <Dialog title={t.changes.of(t.backups.prune, repository)} action={t.backups.prune} onClose={onClose} onDo={() => start('POST', to('repositories', repository, 'prune'))}>
+    <Dialog
+      title={t.changes.of(t.backups.prune, repository)}
+      action={t.backups.prune}
+      onClose={onClose}
+      onDo={() => start('POST', to('repositories', repository, 'prune'))}
+    >
       <p>{t.backups.pruneAbout}</p>
     </Dialog>
   );
@@ -97,7 +133,15 @@ interface BackUpProps {
 export function BackUpNow(props: BackUpProps) {
   const { t } = useMessages();
   const names = useResource<Repository[]>('/repositories').data?.map(({ name }) => name) ?? [];
-  return names.length > 0 && <Opener label={t.backups.now} style="primary" dialog={(onClose) => <BackUpDialog {...props} names={names} onClose={onClose} />} />;
+  return (
+    names.length > 0 && (
+      <Opener
+        label={t.backups.now}
+        style="primary"
+        dialog={(onClose) => <BackUpDialog {...props} names={names} onClose={onClose} />}
+      />
+    )
+  );
 }
 
 function BackUpDialog({ repository, volume, names, onClose }: BackUpProps & Closing & { names: string[] }) {
@@ -109,11 +153,31 @@ function BackUpDialog({ repository, volume, names, onClose }: BackUpProps & Clos
   const [chosen, setChosen] = useState('');
   const [salvage, setSalvage] = useState(false);
   const source = volume ?? volumes.find(({ uuid }) => uuid === chosen);
-  const backUp = (): Promise<null> => run(to('repositories', target, 'backups'), { system: source?.system, volume: source?.uuid, salvage });
+  const backUp = (): Promise<null> =>
+    run(to('repositories', target, 'backups'), { system: source?.system, volume: source?.uuid, salvage });
   return (
-    <Dialog title={t.backups.now} action={t.backups.backUp} isReady={source !== undefined} onClose={onClose} onDo={backUp}>
-      {!volume && <Choice label={t.volume} value={chosen} onChange={setChosen} of={volumes.map(({ uuid, system, path }) => [uuid, addressOf(system, path)])} />}
-      <Choice label={t.backups.repository} hint={t.backups.nowAbout} value={target} onChange={setTarget} of={names.map((name) => [name, name])} />
+    <Dialog
+      title={t.backups.now}
+      action={t.backups.backUp}
+      isReady={source !== undefined}
+      onClose={onClose}
+      onDo={backUp}
+    >
+      {!volume && (
+        <Choice
+          label={t.volume}
+          value={chosen}
+          onChange={setChosen}
+          of={volumes.map(({ uuid, system, path }) => [uuid, addressOf(system, path)])}
+        />
+      )}
+      <Choice
+        label={t.backups.repository}
+        hint={t.backups.nowAbout}
+        value={target}
+        onChange={setTarget}
+        of={names.map((name) => [name, name])}
+      />
       <Check label={t.backups.salvage} value={salvage} onChange={setSalvage} />
     </Dialog>
   );
@@ -121,7 +185,14 @@ function BackUpDialog({ repository, volume, names, onClose }: BackUpProps & Clos
 
 export function Restore({ backup }: { backup: Stored }) {
   const { t } = useMessages();
-  return <Opener label={t.backups.restore} of={backup.name} needs="administrator" dialog={(onClose) => <RestoreDialog backup={backup} onClose={onClose} />} />;
+  return (
+    <Opener
+      label={t.backups.restore}
+      of={backup.name}
+      needs="administrator"
+      dialog={(onClose) => <RestoreDialog backup={backup} onClose={onClose} />}
+    />
+  );
 }
 
 function RestoreDialog({ backup, onClose }: Closing & { backup: Stored }) {
@@ -136,15 +207,29 @@ function RestoreDialog({ backup, onClose }: Closing & { backup: Stored }) {
   const pool = pools.find(({ uuid }) => uuid === (chosen ?? original?.poolUuid)) ?? pools[0];
   const isTaken = volumes.some(({ system, name }) => system === pool?.system && name === backup.volume);
   const volume = typed ?? (isTaken ? `${backup.volume}-restored` : backup.volume);
-  const restore = (): Promise<null> => run(`${backupPath(backup)}/restore`, { system: pool?.system, pool: pool?.uuid, volume });
+  const restore = (): Promise<null> =>
+    run(`${backupPath(backup)}/restore`, { system: pool?.system, pool: pool?.uuid, volume });
   return (
-    <Dialog title={t.changes.of(t.backups.restore, backup.volume)} action={t.backups.restore} isReady={pool !== undefined && volume !== ''} onClose={onClose} onDo={restore}>
+    <Dialog
+      title={t.changes.of(t.backups.restore, backup.volume)}
+      action={t.backups.restore}
+      isReady={pool !== undefined && volume !== ''}
+      onClose={onClose}
+      onDo={restore}
+    >
       <p>{t.backups.restoreAbout(moment(backup.takenAt, language), bytes(backup.dataBytes))}</p>
       {backup.salvaged && <p>{t.backups.salvaged}</p>}
       {backup.crashConsistent && <p>{t.held['crash-consistent']}</p>}
       {backup.verification?.damaged && <p className="error">{t.backups.restoreDamaged}</p>}
-      {backup.verification?.damaged && pool && <Suggested task="salvage-backup" system={pool.system} name={backup.repository} path={backup.shortId} />}
-      <Choice label={t.recovery.target} value={pool?.uuid ?? ''} onChange={setChosen} of={pools.map(({ uuid, system, path }) => [uuid, addressOf(system, path)])} />
+      {backup.verification?.damaged && pool && (
+        <Suggested task="salvage-backup" system={pool.system} name={backup.repository} path={backup.shortId} />
+      )}
+      <Choice
+        label={t.recovery.target}
+        value={pool?.uuid ?? ''}
+        onChange={setChosen}
+        of={pools.map(({ uuid, system, path }) => [uuid, addressOf(system, path)])}
+      />
       <TextField label={t.name} value={volume} onChange={setTyped} />
     </Dialog>
   );
@@ -153,7 +238,13 @@ function RestoreDialog({ backup, onClose }: Closing & { backup: Stored }) {
 export function Forget({ backup }: { backup: Stored }) {
   const { t } = useMessages();
   const dialog = (onClose: () => void) => (
-    <Dialog title={t.changes.of(t.delete, backup.name)} action={t.delete} confirm={backup.volume} onClose={onClose} onDo={() => start('DELETE', backupPath(backup))}>
+    <Dialog
+      title={t.changes.of(t.delete, backup.name)}
+      action={t.delete}
+      confirm={backup.volume}
+      onClose={onClose}
+      onDo={() => start('DELETE', backupPath(backup))}
+    >
       <p>{t.backups.forgetAbout}</p>
     </Dialog>
   );

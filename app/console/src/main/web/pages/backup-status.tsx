@@ -39,15 +39,28 @@ export function BackupOverview() {
 
 export function PolicyBackups({ policy: { id, backups } }: { policy: Policy }) {
   const { t } = useMessages();
-  const unused = (useResource<Repository[]>('/repositories').data ?? []).filter(({ named, policies }) => named && !policies.includes(id)).map(({ name }) => name);
-  const add = unused.length > 0 && <Opener label={t.backups.start} dialog={(onClose) => <StartBackups policy={id} repositories={unused} onClose={onClose} />} />;
+  const unused = (useResource<Repository[]>('/repositories').data ?? [])
+    .filter(({ named, policies }) => named && !policies.includes(id))
+    .map(({ name }) => name);
+  const add = unused.length > 0 && (
+    <Opener
+      label={t.backups.start}
+      dialog={(onClose) => <StartBackups policy={id} repositories={unused} onClose={onClose} />}
+    />
+  );
   return (
     <Section title={t.pages.backups} actions={add}>
       {backups.length === 0 && <Empty title={t.backups.none} about={t.backups.onlySnapshots} />}
       {backups.map((destination) => (
         <Facts key={destination.repository}>
           <Fact name={t.backups.repository}>
-            <Link href={to('backups', destination.repository)}>{destination.repository}</Link>
+            <Link href={to('backups', destination.repository)}>{destination.repository}</Link>{' '}
+            <Opener
+              label={t.backups.stop}
+              of={destination.repository}
+              needs="administrator"
+              dialog={(onClose) => <StopBackups policy={id} repository={destination.repository} onClose={onClose} />}
+            />
           </Fact>
           <BackupFacts volumes={destination.volumes} destinations={[destination]} />
           <Fact name={t.backups.retention}>
@@ -56,7 +69,12 @@ export function PolicyBackups({ policy: { id, backups } }: { policy: Policy }) {
                 <li key={rule}>{`${t.policies.buckets[rule]}${t.marks.colon}${destination.retention[rule]}`}</li>
               ))}
             </ul>
-            <Opener label={t.backups.changeRetention} of={destination.repository} dialog={(onClose) => <ChangeRetention policy={id} destination={destination} onClose={onClose} />} />
+            <Opener
+              label={t.backups.changeRetention}
+              of={destination.repository}
+              needs="administrator"
+              dialog={(onClose) => <ChangeRetention policy={id} destination={destination} onClose={onClose} />}
+            />
           </Fact>
         </Facts>
       ))}
@@ -69,14 +87,22 @@ function BackupFacts({ volumes, destinations }: { volumes: Covered[]; destinatio
   const times = volumes.flatMap(({ backedUpAt }) => backedUpAt ?? []).toSorted();
   const missing = volumes.filter(({ backedUpAt }) => !backedUpAt);
   const late = destinations.flatMap((destination) => destination.volumes.filter(({ overdue }) => overdue));
-  const failures = [...new Set(destinations.flatMap(({ repository, problems }) => problems.map((problem) => `${repository}${t.marks.colon}${problem}`)))];
+  const failures = [
+    ...new Set(
+      destinations.flatMap(({ repository, problems }) =>
+        problems.map((problem) => `${repository}${t.marks.colon}${problem}`),
+      ),
+    ),
+  ];
   return (
     <>
       <Fact name={t.state}>
         {failures.length > 0 ? (
           <State tone="critical">{t.backups.failing}</State>
         ) : (
-          <State tone={missing.length + late.length > 0 ? 'warning' : 'good'}>{t.backups.someBackedUp(times.length, volumes.length)}</State>
+          <State tone={missing.length + late.length > 0 ? 'warning' : 'good'}>
+            {t.backups.someBackedUp(times.length, volumes.length)}
+          </State>
         )}
         {failures.map((failure) => (
           <p key={failure} lang="en">
@@ -106,8 +132,11 @@ function Names({ title, volumes }: { title: string; volumes: Covered[] }) {
   );
 }
 
-async function save(policy: string, repository: string, backupRetention?: Partial<Retention>): Promise<void> {
-  await editPolicy('PATCH', to('policies', policy), { backups: [repository], backupRetention });
+async function save(
+  policy: string,
+  edit: { backups: string[]; backupRetention?: Partial<Retention> } | { stoppedBackups: string[] },
+): Promise<void> {
+  await editPolicy('PATCH', to('policies', policy), edit);
   await refresh('/policies', '/configuration', '/repositories');
 }
 
@@ -115,13 +144,36 @@ function StartBackups({ policy, repositories, onClose }: Closing & { policy: str
   const { t } = useMessages();
   const [chosen, setChosen] = useState(repositories[0] ?? '');
   return (
-    <Dialog title={t.backups.start} action={t.save} onDo={() => save(policy, chosen)} onClose={onClose}>
-      <Choice label={t.backups.backUpTo} value={chosen} onChange={setChosen} of={repositories.map((name) => [name, name])} />
+    <Dialog title={t.backups.start} action={t.save} onDo={() => save(policy, { backups: [chosen] })} onClose={onClose}>
+      <Choice
+        label={t.backups.backUpTo}
+        value={chosen}
+        onChange={setChosen}
+        of={repositories.map((name) => [name, name])}
+      />
     </Dialog>
   );
 }
 
-function ChangeRetention({ policy, destination: { repository, retention }, onClose }: Closing & { policy: string; destination: Destination }) {
+function StopBackups({ policy, repository, onClose }: Closing & { policy: string; repository: string }) {
+  const { t } = useMessages();
+  return (
+    <Dialog
+      title={t.changes.of(t.backups.stop, repository)}
+      action={t.backups.stop}
+      onDo={() => save(policy, { stoppedBackups: [repository] })}
+      onClose={onClose}
+    >
+      <p>{t.backups.stopAbout}</p>
+    </Dialog>
+  );
+}
+
+function ChangeRetention({
+  policy,
+  destination: { repository, retention },
+  onClose,
+}: Closing & { policy: string; destination: Destination }) {
   const { t } = useMessages();
   const [typed, setTyped] = useState<Record<string, string>>({});
   const counts = Object.fromEntries(Object.entries(typed).map(([rule, text]) => [rule, Number(text)]));
@@ -130,13 +182,20 @@ function ChangeRetention({ policy, destination: { repository, retention }, onClo
       title={t.changes.of(t.backups.changeRetention, repository)}
       action={t.save}
       isReady={Object.values(typed).every((text) => /^\d+$/.test(text))}
-      onDo={() => save(policy, repository, counts)}
+      onDo={() => save(policy, { backups: [repository], backupRetention: counts })}
       onClose={onClose}
     >
       <p>{t.backups.retentionAbout}</p>
       <div className="buckets">
         {RULES.map((rule) => (
-          <TextField key={rule} label={t.policies.buckets[rule]} type="number" min={0} value={typed[rule] ?? String(retention[rule] ?? 0)} onChange={(text) => setTyped({ ...typed, [rule]: text })} />
+          <TextField
+            key={rule}
+            label={t.policies.buckets[rule]}
+            type="number"
+            min={0}
+            value={typed[rule] ?? String(retention[rule] ?? 0)}
+            onChange={(text) => setTyped({ ...typed, [rule]: text })}
+          />
         ))}
       </div>
     </Dialog>

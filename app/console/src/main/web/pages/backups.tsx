@@ -22,7 +22,9 @@ const RECENT_TASKS = 3;
 export function BackupsPage() {
   const { t } = useMessages();
   const repositories = useRepositories();
-  const add = <Opener label={t.backups.add} needs="administrator" dialog={(onClose) => <AddRepository onClose={onClose} />} />;
+  const add = (
+    <Opener label={t.backups.add} needs="administrator" dialog={(onClose) => <AddRepository onClose={onClose} />} />
+  );
   return (
     <Page title={t.pages.backups} about={t.backups.about} actions={<BackUpNow />}>
       <Section title={t.backups.repositories} actions={add}>
@@ -60,7 +62,11 @@ function RepositoryLine({ repository: { name, address, policies, problem, list }
 function Usage({ repository }: { repository: string }) {
   const { t } = useMessages();
   const { data, problem } = useResource<Schemas['RepositoryUsage']>(to('repositories', repository, 'usage'));
-  return problem ? <Failure problem={problem} /> : data && <p>{t.backups.usage(bytes(data.sizeBytes), data.freeBytes === null ? null : bytes(data.freeBytes))}</p>;
+  return problem ? (
+    <Failure problem={problem} />
+  ) : (
+    data && <p>{t.backups.usage(bytes(data.sizeBytes), data.freeBytes === null ? null : bytes(data.freeBytes))}</p>
+  );
 }
 
 /** Counts the damaged backups, or else the verified ones. */
@@ -74,7 +80,11 @@ function Summary({ backups, unreadable = 0 }: { backups: Backup[]; unreadable?: 
   if (backups.length === 0) {
     return <State tone="quiet">{t.backups.none}</State>;
   }
-  return <State tone={verified === backups.length ? 'good' : 'quiet'}>{t.backups.someVerified(verified, backups.length)}</State>;
+  return (
+    <State tone={verified === backups.length ? 'good' : 'quiet'}>
+      {t.backups.someVerified(verified, backups.length)}
+    </State>
+  );
 }
 
 /** Lists every volume, so that those without a backup stand out. */
@@ -85,20 +95,48 @@ function Coverage({ histories }: { histories: History[] }) {
   const of = (volume: Volume): Stored[] => histories.filter((history) => belongsTo(history, volume)).flat();
   const columns: Column<Located<Volume>>[] = [
     { key: 'name', title: t.name, show: ({ name }) => name, by: ({ name }) => name },
-    { key: 'system', title: t.hosts.one, show: ({ system }) => labelOf(system), by: ({ system }) => labelOf(system), isExtra: true },
+    {
+      key: 'system',
+      title: t.hosts.one,
+      show: ({ system }) => labelOf(system),
+      by: ({ system }) => labelOf(system),
+      isExtra: true,
+    },
     {
       key: 'last',
       title: t.volumes.lastBackup,
-      show: ({ backedUpAt }) => (backedUpAt ? <Time at={backedUpAt} /> : <State tone="warning">{t.backups.notBackedUp}</State>),
+      show: ({ backedUpAt }) =>
+        backedUpAt ? <Time at={backedUpAt} /> : <State tone="warning">{t.backups.notBackedUp}</State>,
       by: ({ backedUpAt }) => backedUpAt ?? '',
     },
-    { key: 'repositories', title: t.backups.repositories, show: (volume) => [...new Set(of(volume).map(({ repository }) => repository))].join(t.marks.list), isExtra: true },
-    { key: 'verification', title: t.backups.verification, show: (volume) => of(volume).length > 0 && <Summary backups={of(volume)} />, isExtra: true },
+    {
+      key: 'repositories',
+      title: t.backups.repositories,
+      show: (volume) => [...new Set(of(volume).map(({ repository }) => repository))].join(t.marks.list),
+      isExtra: true,
+    },
+    {
+      key: 'verification',
+      title: t.backups.verification,
+      show: (volume) => of(volume).length > 0 && <Summary backups={of(volume)} />,
+      isExtra: true,
+    },
   ];
   return (
     <Section title={t.pages.volumes}>
       <Loaded of={volumes}>
-        {(rows) => <Table label={t.backups.byVolume} columns={columns} rows={rows} id={pageOf} href={pageOf} text={({ name }) => name} sortedBy="name" isPart />}
+        {(rows) => (
+          <Table
+            label={t.backups.byVolume}
+            columns={columns}
+            rows={rows}
+            id={pageOf}
+            href={pageOf}
+            text={({ name }) => name}
+            sortedBy="name"
+            isPart
+          />
+        )}
       </Loaded>
     </Section>
   );
@@ -128,7 +166,12 @@ export function RepositoryPage({ name }: { name: string }) {
   const { t } = useMessages();
   const repositories = useRepositories(name);
   const repository = repositories.data?.[0];
-  const content = { ...repositories, data: repository?.list, problem: repositories.problem ?? repository?.problem, reload: () => refresh('/repositories') };
+  const content = {
+    ...repositories,
+    data: repository?.list,
+    problem: repositories.problem ?? repository?.problem,
+    reload: () => refresh('/repositories'),
+  };
   const actions = repository && (
     <>
       <BackUpNow repository={name} />
@@ -138,7 +181,12 @@ export function RepositoryPage({ name }: { name: string }) {
     </>
   );
   return (
-    <Page title={name} within={{ title: t.pages.backups, href: '/backups' }} about={repository?.address} actions={actions}>
+    <Page
+      title={name}
+      within={{ title: t.pages.backups, href: '/backups' }}
+      about={repository?.address}
+      actions={actions}
+    >
       {repositories.data?.length === 0 ? (
         <Empty title={t.gone} />
       ) : (
@@ -156,7 +204,11 @@ export function RepositoryPage({ name }: { name: string }) {
               ))}
               {backups.length === 0 && <Empty title={t.backups.none} />}
               {repository?.histories.map((history) => (
-                <Section key={history[0].history} title={`${history[0].host}:${history[0].volume}`} about={<Summary backups={history} />}>
+                <Section
+                  key={history[0].history}
+                  title={`${history[0].host}:${history[0].volume}`}
+                  about={<Summary backups={history} />}
+                >
                   <BackupTable label={history[0].volume} backups={history} />
                 </Section>
               ))}
@@ -173,10 +225,16 @@ export function RepositoryPage({ name }: { name: string }) {
 export function VolumeBackups({ volume }: { volume: Located<Volume> }) {
   const { t } = useMessages();
   const repositories = useRepositories().data ?? [];
-  const backups = repositories.flatMap(({ histories }) => histories.filter((history) => belongsTo(history, volume)).flat());
+  const backups = repositories.flatMap(({ histories }) =>
+    histories.filter((history) => belongsTo(history, volume)).flat(),
+  );
   return (
     repositories.length > 0 && (
-      <Section title={t.pages.backups} about={repositories.every(({ list }) => list) && <Summary backups={backups} />} actions={<BackUpNow volume={volume} />}>
+      <Section
+        title={t.pages.backups}
+        about={repositories.every(({ list }) => list) && <Summary backups={backups} />}
+        actions={<BackUpNow volume={volume} />}
+      >
         {repositories.map(({ name, problem }) => problem && <Failure key={name} problem={problem} />)}
         {backups.length > 0 && <BackupTable label={volume.name} backups={backups} />}
       </Section>
@@ -190,7 +248,10 @@ function BackupTable({ label, backups }: { label: string; backups: Stored[] }) {
   const actions = (backup: Stored) => (
     <span className="row-actions">
       {may('administrator') && (
-        <Link href={to('backups', backup.repository, backup.shortId)} aria-label={`${t.browser.browse}${t.marks.colon}${backup.name}`}>
+        <Link
+          href={to('backups', backup.repository, backup.shortId)}
+          aria-label={`${t.browser.browse}${t.marks.colon}${backup.name}`}
+        >
           {t.browser.browse}
         </Link>
       )}
@@ -200,14 +261,56 @@ function BackupTable({ label, backups }: { label: string; backups: Stored[] }) {
     </span>
   );
   const columns: Column<Stored>[] = [
-    { key: 'time', title: t.created, show: ({ takenAt, name }) => <time dateTime={takenAt} title={name}>{moment(takenAt, language)}</time>, by: ({ takenAt }) => takenAt },
+    {
+      key: 'time',
+      title: t.created,
+      show: ({ takenAt, name }) => (
+        <time dateTime={takenAt} title={name}>
+          {moment(takenAt, language)}
+        </time>
+      ),
+      by: ({ takenAt }) => takenAt,
+    },
     { key: 'id', title: 'ID', show: ({ repository, shortId }) => `${repository} / ${shortId}`, isExtra: true },
-    { key: 'source', title: t.backups.source, show: ({ owned, policy }) => (owned ? (policy ?? t.backups.manual) : t.backups.foreign), isExtra: true },
-    { key: 'data', title: t.backups.data, show: ({ dataBytes }) => bytes(dataBytes), by: ({ dataBytes }) => dataBytes, isNumber: true, isExtra: true },
-    { key: 'verification', title: t.backups.verification, show: (backup) => <><Verification backup={backup} />{backup.salvaged && t.marks.aside(t.backups.salvaged)}{backup.crashConsistent && t.marks.aside(t.held['crash-consistent'] ?? '')}</> },
+    {
+      key: 'source',
+      title: t.backups.source,
+      show: ({ owned, policy }) => (owned ? (policy ?? t.backups.manual) : t.backups.foreign),
+      isExtra: true,
+    },
+    {
+      key: 'data',
+      title: t.backups.data,
+      show: ({ dataBytes }) => bytes(dataBytes),
+      by: ({ dataBytes }) => dataBytes,
+      isNumber: true,
+      isExtra: true,
+    },
+    {
+      key: 'verification',
+      title: t.backups.verification,
+      show: (backup) => (
+        <>
+          <Verification backup={backup} />
+          {backup.salvaged && t.marks.aside(t.backups.salvaged)}
+          {backup.crashConsistent && t.marks.aside(t.held['crash-consistent'] ?? '')}
+        </>
+      ),
+    },
     ...(may('operator') ? [{ key: 'actions', title: t.backups.actions, show: actions }] : []),
   ];
-  return <Table label={`${t.pages.backups}${t.marks.colon}${label}`} columns={columns} rows={backups} id={backupPath} text={({ name, id, takenAt }) => `${name} ${id} ${takenAt}`} sortedBy="time" isDescending isPart />;
+  return (
+    <Table
+      label={`${t.pages.backups}${t.marks.colon}${label}`}
+      columns={columns}
+      rows={backups}
+      id={backupPath}
+      text={({ name, id, takenAt }) => `${name} ${id} ${takenAt}`}
+      sortedBy="time"
+      isDescending
+      isPart
+    />
+  );
 }
 
 function Verification({ backup: { verification } }: { backup: Backup }) {
@@ -218,7 +321,10 @@ function Verification({ backup: { verification } }: { backup: Backup }) {
   const { damaged, complete, at } = verification;
   return (
     <>
-      <State tone={damaged ? 'critical' : 'good'}>{damaged ? t.backups.damaged : complete ? t.backups.verified : t.backups.sampled}</State> <Time at={at} />
+      <State tone={damaged ? 'critical' : 'good'}>
+        {damaged ? t.backups.damaged : complete ? t.backups.verified : t.backups.sampled}
+      </State>{' '}
+      <Time at={at} />
     </>
   );
 }

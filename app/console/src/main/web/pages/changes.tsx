@@ -43,13 +43,33 @@ export function CreateVolume({ onClose }: Closing) {
       leave={(uuid) => go(to('volumes', pool?.system ?? '', uuid))}
     >
       {(pools.length > 1 || chosen) && (
-        <Choice label={t.pool} value={pool ? idOf(pool) : chosen} onChange={setChosen} of={pools.map((each) => [idOf(each), address(each.system, each.path)])} />
+        <Choice
+          label={t.pool}
+          value={pool ? idOf(pool) : chosen}
+          onChange={setChosen}
+          of={pools.map((each) => [idOf(each), address(each.system, each.path)])}
+        />
       )}
       <TextField label={t.name} value={name} onChange={setName} />
-      <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} error={sizeBytes ? null : t.sizeError} />
+      <TextField
+        label={t.size}
+        value={size}
+        onChange={setSize}
+        hint={t.volumes.sizeHint}
+        error={sizeBytes ? null : t.sizeError}
+      />
       <Check label={t.volumes.encrypt} value={encrypted} onChange={setEncrypted} />
-      {encrypted && (hostHasKey ? <TextField label={t.volumes.keyFile} value={keyFile} onChange={setKeyFile} /> : <p>{t.volumes.keyAtMount}</p>)}
-      <PropertyFields of={declared} values={given} onChange={(property, text) => setGiven({ ...given, [property]: text })} />
+      {encrypted &&
+        (hostHasKey ? (
+          <TextField label={t.volumes.keyFile} value={keyFile} onChange={setKeyFile} />
+        ) : (
+          <p>{t.volumes.keyAtMount}</p>
+        ))}
+      <PropertyFields
+        of={declared}
+        values={given}
+        onChange={(property, text) => setGiven({ ...given, [property]: text })}
+      />
     </PlanDialog>
   );
 }
@@ -81,10 +101,17 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
       onClose={onClose}
     >
       {choices.length > 1 && (
-        <Choice label={t.volume} value={pathOf(volume)} onChange={(path) => setVolume(choices.find((each) => pathOf(each) === path))} of={choices.map((each) => [pathOf(each), address(each.system, each.path)])} />
+        <Choice
+          label={t.volume}
+          value={pathOf(volume)}
+          onChange={(path) => setVolume(choices.find((each) => pathOf(each) === path))}
+          of={choices.map((each) => [pathOf(each), address(each.system, each.path)])}
+        />
       )}
       <TextField label={t.name} value={name} onChange={setName} />
-      {needsStore && <TextField label={t.changes.store} hint={t.changes.storeHint} value={percent} onChange={setPercent} />}
+      {needsStore && (
+        <TextField label={t.changes.store} hint={t.changes.storeHint} value={percent} onChange={setPercent} />
+      )}
       <EffectOf volume={volume} actions={['snapshot']} />
     </PlanDialog>
   );
@@ -113,10 +140,23 @@ export function canGrow(volume: Volume): boolean {
 
 export function GrowVolume({ volume, onClose }: OfVolume) {
   const nowBytes = volume.storeSizeBytes ?? volume.sizeBytes;
-  return <Grow verb="grow" name={volume.name} path={pathOf(volume)} field="sizeBytes" nowBytes={nowBytes} onClose={onClose} />;
+  return (
+    <Grow
+      verb="grow"
+      name={volume.name}
+      path={pathOf(volume)}
+      field="sizeBytes"
+      nowBytes={nowBytes}
+      onClose={onClose}
+    />
+  );
 }
 
-export function GrowPool({ pool, isMetadata = false, onClose }: Closing & { pool: Located<Pool>; isMetadata?: boolean }) {
+export function GrowPool({
+  pool,
+  isMetadata = false,
+  onClose,
+}: Closing & { pool: Located<Pool>; isMetadata?: boolean }) {
   const address = useAddress();
   return (
     <Grow
@@ -154,7 +194,13 @@ function Grow({ verb, name, path, field, nowBytes, onClose }: GrowProps) {
       isLong
       onClose={onClose}
     >
-      <TextField label={t.size} value={size} onChange={setSize} hint={t.changes.sizeNow(bytes(nowBytes))} error={error} />
+      <TextField
+        label={t.size}
+        value={size}
+        onChange={setSize}
+        hint={t.changes.sizeNow(bytes(nowBytes))}
+        error={error}
+      />
     </PlanDialog>
   );
 }
@@ -191,7 +237,13 @@ export function SetTags({ volume, onClose }: OfVolume) {
 }
 
 /** A change that needs no input. */
-export function Simple({ volume, verb, query = {}, action, onClose }: OfVolume & { verb: string; query?: Record<string, string>; action: string }) {
+export function Simple({
+  volume,
+  verb,
+  query = {},
+  action,
+  onClose,
+}: OfVolume & { verb: string; query?: Record<string, string>; action: string }) {
   const { t } = useMessages();
   return (
     <PlanDialog
@@ -218,7 +270,11 @@ export function Delete({ volume, onClose }: OfVolume) {
       leave={() => go(volume.isSnapshot ? '/snapshots' : '/volumes', 'replace')}
     >
       <p>{t.changes.deleteAbout}</p>
-      {canExplain(volume) ? <EffectOf volume={volume} actions={['delete']} /> : <ExclusiveSpaceStatus volumes={[volume]}>{wouldFree(volume, t)}</ExclusiveSpaceStatus>}
+      {canExplain(volume) ? (
+        <EffectOf volume={volume} actions={['delete']} />
+      ) : (
+        <ExclusiveSpaceStatus volumes={[volume]}>{wouldFree(volume, t)}</ExclusiveSpaceStatus>
+      )}
       <Check label={t.changes.now} value={isNow} onChange={setNow} />
     </PlanDialog>
   );
@@ -232,7 +288,9 @@ export function useSnapshotChoice<T extends Volume>(label: string, snapshots: T[
   const { language } = useMessages();
   const [chosen, setChosen] = useState(snapshots[0]?.uuid ?? '');
   const text = ({ name, createdAt }: Volume): string => (createdAt ? `${name} · ${moment(createdAt, language)}` : name);
-  const field = <Choice label={label} value={chosen} onChange={setChosen} of={snapshots.map((each) => [each.uuid, text(each)])} />;
+  const field = (
+    <Choice label={label} value={chosen} onChange={setChosen} of={snapshots.map((each) => [each.uuid, text(each)])} />
+  );
   return { snapshot: snapshots.find(({ uuid }) => uuid === chosen), field };
 }
 
@@ -240,11 +298,23 @@ export function RollBack({ volume, snapshots, onClose }: OfVolume & { snapshots:
   const { t } = useMessages();
   const { snapshot, field } = useSnapshotChoice(t.changes.rollBackTo, snapshots);
   const [safetySnapshot, setKept] = useState(true);
+  // Chosen here, so that the snapshot gets the name that the plan shows.
+  const [safetyName] = useState(() =>
+    safeOnHost(`${volume.name}-before-restore-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`),
+  );
   return (
     <PlanDialog
       title={t.changes.of(t.changes.rollBack, volume.name)}
       action={t.changes.rollBack}
-      wish={snapshot ? { method: 'POST', path: `${pathOf(volume)}/rollback`, body: { snapshot: snapshot.uuid, safetySnapshot } } : null}
+      wish={
+        snapshot
+          ? {
+              method: 'POST',
+              path: `${pathOf(volume)}/rollback`,
+              body: { snapshot: snapshot.uuid, safetySnapshot, ...(safetySnapshot && { safetyName }) },
+            }
+          : null
+      }
       confirm={volume.name}
       isLong
       onClose={onClose}

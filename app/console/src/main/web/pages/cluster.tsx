@@ -5,7 +5,7 @@ import type { Alert, System, Thresholds } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
 import { withoutAlert, zonesOf } from '../cluster.ts';
-import { bytes, count, parseBytes } from '../format.ts';
+import { bytes, count, parseRate } from '../format.ts';
 import { Action } from '../components/action.tsx';
 import type { Closing } from '../components/dialog.tsx';
 import { Dialog, Opener, TextField } from '../components/dialog.tsx';
@@ -19,7 +19,7 @@ import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import { at, useStorage } from '../storage.ts';
-import { lineOf } from '../problem-text.ts';
+import { lineOf } from '../server-text.ts';
 import { useMessages } from '../messages/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { Nodes } from './nodes.tsx';
@@ -56,7 +56,8 @@ export function ClusterPage({ system, tab, prefix }: { system: string; tab: stri
       {shown === 'status' && <ClusterStatus system={system} />}
       {shown === 'buckets' && <Buckets system={system} />}
       {shown === 'files' && <Files system={system} prefix={prefix} />}
-      {shown === 'keys' && (may('administrator') ? <AccessKeys system={system} /> : <Empty title={t.settings.forAdministrators} />)}
+      {shown === 'keys' &&
+        (may('administrator') ? <AccessKeys system={system} /> : <Empty title={t.settings.forAdministrators} />)}
     </Page>
   );
 }
@@ -82,11 +83,24 @@ function ClusterStatus({ system }: { system: string }) {
           {pool && <Busiest system={system} pool={pool.uuid} />}
           {cluster.nodes.some(({ performanceTier }) => performanceTier) && <Tiers system={system} />}
           {zonesOf(cluster.nodes).map(([zone, nodes]) => (
-            <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} nodes={nodes} {...ofNodes} />
+            <Nodes
+              key={zone}
+              title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes}
+              nodes={nodes}
+              {...ofNodes}
+            />
           ))}
           <div className="two">
-            <Nodes title={t.cluster.masters} nodes={cluster.nodes.filter(({ role }) => role === 'master')} {...ofNodes} />
-            <Nodes title={t.cluster.gateways} nodes={cluster.nodes.filter(({ role }) => role === 'gateway')} {...ofNodes} />
+            <Nodes
+              title={t.cluster.masters}
+              nodes={cluster.nodes.filter(({ role }) => role === 'master')}
+              {...ofNodes}
+            />
+            <Nodes
+              title={t.cluster.gateways}
+              nodes={cluster.nodes.filter(({ role }) => role === 'gateway')}
+              {...ofNodes}
+            />
           </div>
         </>
       )}
@@ -95,10 +109,15 @@ function ClusterStatus({ system }: { system: string }) {
 }
 
 /** Shows alerts and the masters' current problems, which take several minutes to become alerts. */
-function Problems({ cluster: { problems, alertCodes, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
+function Problems({
+  cluster: { problems, alertCodes, notes, health, healthReason, stale },
+  alerts,
+}: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
   const { t, language } = useMessages();
   const isExplained = problems.length > 0 || health === 'ok' || statusOf(alerts) !== 'ok';
-  const [first, ...others] = isExplained ? withoutAlert(problems, alertCodes, alerts).map((each) => lineOf(each, language)) : [healthReason];
+  const [first, ...others] = isExplained
+    ? withoutAlert(problems, alertCodes, alerts).map((each) => lineOf(each, language))
+    : [healthReason];
   const isHealthy = problems.length === 0 && health === 'ok' && statusOf(alerts) === 'ok';
   return (
     <Section title={isHealthy ? t.overview.health : t.overview.needs}>
@@ -118,20 +137,31 @@ function Problems({ cluster: { problems, alertCodes, notes, health, healthReason
       ))}
       {(stale || isHealthy) && (
         <p className="calm">
-          <State tone={stale ? 'warning' : 'good'}>{stale ? t.cluster.stale : t.overview.nothing}</State> {stale && t.cluster.staleAbout}
+          <State tone={stale ? 'warning' : 'good'}>{stale ? t.cluster.stale : t.overview.nothing}</State>{' '}
+          {stale && t.cluster.staleAbout}
         </p>
       )}
     </Section>
   );
 }
 
-function Space({ cluster: { poolSpace, space, usable }, thresholds }: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
+function Space({
+  cluster: { poolSpace, space, usable },
+  thresholds,
+}: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
   const { t } = useMessages();
   return (
     <Section title={t.capacity}>
       <SpaceSummary space={poolSpace} thresholds={thresholds} />
       <p className="hint">{t.space.replicas(usable.replicas)}</p>
-      <p className="hint">{t.cluster.spaceAbout(bytes(space.allocatedBytes), bytes(space.validBytes), bytes(space.usedBytes), bytes(space.reserveBytes))}</p>
+      <p className="hint">
+        {t.cluster.spaceAbout(
+          bytes(space.allocatedBytes),
+          bytes(space.validBytes),
+          bytes(space.usedBytes),
+          bytes(space.reserveBytes),
+        )}
+      </p>
       {space.failedBytes > 0 && <p className="error">{t.cluster.failedSpace(bytes(space.failedBytes))}</p>}
     </Section>
   );
@@ -150,12 +180,22 @@ function Healing({ system, cluster }: Of) {
             {count(healing[what], language)}
           </Fact>
         ))}
-        <Fact name={t.cluster.speed}>{repairBytesPerSecond === 0 ? t.cluster.noLimit : `${bytes(repairBytesPerSecond)}/s`}</Fact>
+        <Fact name={t.cluster.speed}>
+          {repairBytesPerSecond === 0 ? t.cluster.noLimit : `${bytes(repairBytesPerSecond)}/s`}
+        </Fact>
       </Facts>
       <ul className="lines">
         {healing.copies.map(({ pid, target, purpose, copiedBytes, remainingBytes }) => (
-          <Line key={`${pid} ${target}`} title={t.cluster.purposes[purpose] ?? purpose} about={t.cluster.copying(String(pid), target, bytes(remainingBytes))}>
-            <progress aria-label={t.cluster.copying(String(pid), target, bytes(remainingBytes))} max={copiedBytes + remainingBytes || 1} value={copiedBytes} />
+          <Line
+            key={`${pid} ${target}`}
+            title={t.cluster.purposes[purpose] ?? purpose}
+            about={t.cluster.copying(String(pid), target, bytes(remainingBytes))}
+          >
+            <progress
+              aria-label={t.cluster.copying(String(pid), target, bytes(remainingBytes))}
+              max={copiedBytes + remainingBytes || 1}
+              value={copiedBytes}
+            />
           </Line>
         ))}
         {healing.waiting.map(({ extents, reason }) => (
@@ -170,7 +210,10 @@ function Healing({ system, cluster }: Of) {
             label={rebalancing ? t.cluster.stopRebalance : t.cluster.rebalance}
             onDo={() => change('PATCH', path, { rebalancing: !rebalancing }).then(changed)}
           />
-          <Opener label={t.cluster.speed} dialog={(onClose) => <RepairSpeed path={path} now={repairBytesPerSecond} onClose={onClose} />} />
+          <Opener
+            label={t.cluster.speed}
+            dialog={(onClose) => <RepairSpeed path={path} now={repairBytesPerSecond} onClose={onClose} />}
+          />
         </div>
       )}
     </Section>
@@ -180,7 +223,7 @@ function Healing({ system, cluster }: Of) {
 function RepairSpeed({ path, now, onClose }: Closing & { path: string; now: number }) {
   const { t } = useMessages();
   const [text, setText] = useState(now === 0 ? '' : bytes(now));
-  const repairBytesPerSecond = ['', '0'].includes(text.trim()) ? 0 : parseBytes(text);
+  const repairBytesPerSecond = ['', '0'].includes(text.trim()) ? 0 : parseRate(text);
   return (
     <Dialog
       title={t.cluster.speed}
@@ -189,7 +232,13 @@ function RepairSpeed({ path, now, onClose }: Closing & { path: string; now: numb
       onDo={() => change('PATCH', path, { repairBytesPerSecond }).then(changed)}
       onClose={onClose}
     >
-      <TextField label={t.cluster.perSecond} hint={t.cluster.speedHint} error={repairBytesPerSecond === null ? t.sizeError : null} value={text} onChange={setText} />
+      <TextField
+        label={t.cluster.perSecond}
+        hint={t.cluster.speedHint}
+        error={repairBytesPerSecond === null ? t.sizeError : null}
+        value={text}
+        onChange={setText}
+      />
     </Dialog>
   );
 }

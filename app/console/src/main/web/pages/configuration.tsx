@@ -7,29 +7,33 @@ import type { Closing } from '../components/dialog.tsx';
 import { Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { Empty, Failure, Line, Lines, Loaded, Section } from '../components/page.tsx';
 import { Time } from '../components/widgets.tsx';
-import { useSession } from '../session.tsx';
 import { useMessages } from '../messages/index.ts';
 
 /** The configuration editor, with live validation and version history. */
 export function ConfigurationPart() {
   const { t } = useMessages();
-  const { may } = useSession();
   const configuration = useResource<Configuration>('/configuration');
   const versions = useResource<ConfigurationVersion[]>('/configuration/versions');
   const latest = versions.data?.[0]?.number ?? 0;
   return (
     <>
       <Section title={t.settings.configuration} about={t.settings.configurationAbout}>
-        <Loaded of={configuration}>
-          {(now) => <Editor key={String(now.version)} text={now.text} isReadOnly={!may('administrator')} />}
-        </Loaded>
+        <Loaded of={configuration}>{(now) => <Editor key={String(now.version)} text={now.text} />}</Loaded>
       </Section>
       <Section title={t.settings.history}>
         <Lines of={versions} empty={<Empty title={t.settings.noHistory} />}>
           {(version) => (
-            <Line key={version.number} title={`${version.number}${t.marks.ordinal}${version.comment ?? '–'}`} about={version.author}>
+            <Line
+              key={version.number}
+              title={`${version.number}${t.marks.ordinal}${version.comment ?? '–'}`}
+              about={version.author}
+            >
               <Time at={version.at} />
-              <Opener label={t.settings.difference} of={String(version.number)} dialog={(onClose) => <Version version={version} latest={latest} onClose={onClose} />} />
+              <Opener
+                label={t.settings.difference}
+                of={String(version.number)}
+                dialog={(onClose) => <Version version={version} latest={latest} onClose={onClose} />}
+              />
             </Line>
           )}
         </Lines>
@@ -38,10 +42,12 @@ export function ConfigurationPart() {
   );
 }
 
-function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean }) {
+function Editor({ text: saved }: { text: string }) {
   const { t } = useMessages();
   const [text, setText] = useState(saved);
-  const { answer = [], problem } = usePreview<ConfigError[]>('POST', text === saved ? null : '/configuration/check', { text });
+  const { answer = [], problem } = usePreview<ConfigError[]>('POST', text === saved ? null : '/configuration/check', {
+    text,
+  });
   const errors = text === saved ? [] : answer;
   const [isSaving, setSaving] = useState(false);
   const area = useRef<HTMLTextAreaElement>(null);
@@ -62,7 +68,6 @@ function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean
         value={text}
         rows={Math.min(32, Math.max(12, text.split('\n').length + 1))}
         spellCheck={false}
-        readOnly={isReadOnly}
         onChange={(event) => setText(event.target.value)}
       />
       {problem && <Failure problem={problem} />}
@@ -134,7 +139,11 @@ function Version({ version, latest, onClose }: Closing & { version: Configuratio
       <p>{isInForce ? t.settings.inForce : t.settings.goBackAbout(version.number)}</p>
       <Loaded of={diff}>
         {(found) =>
-          found.diff.trim() === '' ? <p className="hint">{t.settings.noDifference}</p> : <Difference text={found.diff} />
+          found.diff.trim() === '' ? (
+            <p className="hint">{t.settings.noDifference}</p>
+          ) : (
+            <Difference text={found.diff} />
+          )
         }
       </Loaded>
     </Dialog>

@@ -59,7 +59,11 @@ export function SpaceExplanation({ volume }: Of) {
             <Section title={t.costs.losses}>
               <ul className="lines">
                 {diskLosses.map((loss) => (
-                  <Line key={`${loss.node} ${loss.disk}`} title={`${loss.node} · ${loss.disk}`} about={t.costs.outcomes[outcomeOf(loss)].about}>
+                  <Line
+                    key={`${loss.node} ${loss.disk}`}
+                    title={`${loss.node} · ${loss.disk}`}
+                    about={t.costs.outcomes[outcomeOf(loss)].about}
+                  >
                     <State tone={TONES[outcomeOf(loss)]}>{t.costs.outcomes[outcomeOf(loss)].title}</State>
                   </Line>
                 ))}
@@ -92,14 +96,23 @@ export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][]
   );
 }
 
-function EffectLine({ effect: { action, immediateBytes, eventualBytes, firstWriteBytes, refusal } }: { effect: Effect }) {
+function EffectLine({
+  effect: { action, immediateBytes, eventualBytes, firstWriteBytes, refusal },
+}: {
+  effect: Effect;
+}) {
   const { t } = useMessages();
   const sentences = [
-    immediateBytes === eventualBytes ? eventualBytes !== 0 && t.costs.atOnce : t.costs.later(difference(immediateBytes)),
+    immediateBytes === eventualBytes
+      ? eventualBytes !== 0 && t.costs.atOnce
+      : t.costs.later(difference(immediateBytes)),
     firstWriteBytes !== 0 && t.costs.whenWritten(difference(firstWriteBytes)),
   ];
   return (
-    <Line title={t.costs.actions[action]} about={refusal === null ? sentences.filter(Boolean).join(t.marks.afterSentence) : refusal}>
+    <Line
+      title={t.costs.actions[action]}
+      about={refusal === null ? sentences.filter(Boolean).join(t.marks.afterSentence) : refusal}
+    >
       <strong>{refusal === null ? difference(eventualBytes) : t.costs.refused}</strong>
     </Line>
   );

@@ -18,10 +18,21 @@ export const NO_PARTITION = '-';
 
 export function BackupFilesPage({ repository, id, place }: { repository: string; id: string; place: string[] }) {
   const { t, language } = useMessages();
-  const backup = useResource<BackupList>(to('repositories', repository, 'backups')).data?.backups.find(({ shortId }) => shortId === id);
+  const backup = useResource<BackupList>(to('repositories', repository, 'backups')).data?.backups.find(
+    ({ shortId }) => shortId === id,
+  );
   return (
-    <Page title={backup?.volume ?? id} within={{ title: repository, href: to('backups', repository) }} about={backup && t.browser.asOf(moment(backup.takenAt, language))}>
-      <Directory key={to(id, ...place)} source={backupPath({ repository, shortId: id })} page={to('backups', repository, id)} place={place} />
+    <Page
+      title={backup?.volume ?? id}
+      within={{ title: repository, href: to('backups', repository) }}
+      about={backup && t.browser.asOf(moment(backup.takenAt, language))}
+    >
+      <Directory
+        key={to(id, ...place)}
+        source={backupPath({ repository, shortId: id })}
+        page={to('backups', repository, id)}
+        place={place}
+      />
     </Page>
   );
 }
@@ -32,8 +43,18 @@ export function SnapshotFilesPage({ system, id, place }: { system: string; id: s
   const history = snapshot?.originUuid && to('volumes', system, snapshot.originUuid, 'history');
   const within = { title: snapshot?.name ?? id, href: to('snapshots', system, id) };
   return (
-    <Page title={snapshot?.origin ?? within.title} within={within} about={snapshot?.createdAt && t.browser.asOf(moment(snapshot.createdAt, language))}>
-      <Directory key={to(id, ...place)} source={at(system, 'snapshots', id)} page={`${within.href}/files`} place={place} history={history} />
+    <Page
+      title={snapshot?.origin ?? within.title}
+      within={within}
+      about={snapshot?.createdAt && t.browser.asOf(moment(snapshot.createdAt, language))}
+    >
+      <Directory
+        key={to(id, ...place)}
+        source={at(system, 'snapshots', id)}
+        page={`${within.href}/files`}
+        place={place}
+        history={history}
+      />
     </Page>
   );
 }
@@ -41,13 +62,30 @@ export function SnapshotFilesPage({ system, id, place }: { system: string; id: s
 /** Each request mounts the file system, and its content cannot change, so events do not reload it. */
 export function useMounted<T>(path: string): Resource<T> {
   const [state, setState] = useState<{ data?: T; problem?: Error }>({});
-  const reload = useCallback(() => get<T>(path).then((data) => setState({ data }), (problem: Error) => setState({ problem })), [path]);
+  const reload = useCallback(
+    () =>
+      get<T>(path).then(
+        (data) => setState({ data }),
+        (problem: Error) => setState({ problem }),
+      ),
+    [path],
+  );
   useEffect(() => void reload(), [reload]);
   return { data: state.data, problem: state.problem, reload };
 }
 
 /** @param history the page of the versions of the volume's files, if there is one */
-function Directory({ source, page, place, history }: { source: string; page: string; place: string[]; history?: string | null | undefined }) {
+function Directory({
+  source,
+  page,
+  place,
+  history,
+}: {
+  source: string;
+  page: string;
+  place: string[];
+  history?: string | null | undefined;
+}) {
   const { t, language } = useMessages();
   const [partition = NO_PARTITION, ...names] = place;
   const query = (...more: string[]): string =>
@@ -67,12 +105,25 @@ function Directory({ source, page, place, history }: { source: string; page: str
     {
       key: 'name',
       title: t.name,
-      show: ({ name, type }) => (type === 'directory' ? <Link href={page + to(partition, ...names, name)}>{`${name}/`}</Link> : name),
+      show: ({ name, type }) =>
+        type === 'directory' ? <Link href={page + to(partition, ...names, name)}>{`${name}/`}</Link> : name,
       by: ({ name, type }) => `${type === 'directory' ? 'a' : 'b'}${name}`,
     },
     { key: 'type', title: t.kind, show: ({ type }) => t.browser.types[type], isExtra: true },
-    { key: 'size', title: t.size, show: ({ type, sizeBytes }) => type === 'file' && bytes(sizeBytes), by: ({ sizeBytes }) => sizeBytes, isNumber: true },
-    { key: 'modified', title: t.browser.modified, show: ({ modifiedAt }) => moment(modifiedAt, language), by: ({ modifiedAt }) => modifiedAt, isExtra: true },
+    {
+      key: 'size',
+      title: t.size,
+      show: ({ type, sizeBytes }) => type === 'file' && bytes(sizeBytes),
+      by: ({ sizeBytes }) => sizeBytes,
+      isNumber: true,
+    },
+    {
+      key: 'modified',
+      title: t.browser.modified,
+      show: ({ modifiedAt }) => moment(modifiedAt, language),
+      by: ({ modifiedAt }) => modifiedAt,
+      isExtra: true,
+    },
     {
       key: 'download',
       title: t.backups.actions,
@@ -80,7 +131,10 @@ function Directory({ source, page, place, history }: { source: string; page: str
         <span className="row-actions">
           {download(entry)}
           {history && (
-            <Link href={history + to(partition, ...names, entry.name)} aria-label={`${t.fileHistory.versions}${t.marks.colon}${entry.name}`}>
+            <Link
+              href={history + to(partition, ...names, entry.name)}
+              aria-label={`${t.fileHistory.versions}${t.marks.colon}${entry.name}`}
+            >
               {t.fileHistory.versions}
             </Link>
           )}
@@ -95,7 +149,11 @@ function Directory({ source, page, place, history }: { source: string; page: str
           partition === NO_PARTITION && partitions.length > 1 ? (
             <ul className="lines">
               {partitions.map(({ number, sizeBytes }) => (
-                <Line key={number} title={<Link href={`${page}/${number}`}>{t.browser.partition(String(number))}</Link>} about={bytes(sizeBytes)}>
+                <Line
+                  key={number}
+                  title={<Link href={`${page}/${number}`}>{t.browser.partition(String(number))}</Link>}
+                  about={bytes(sizeBytes)}
+                >
                   {null}
                 </Line>
               ))}
@@ -105,7 +163,14 @@ function Directory({ source, page, place, history }: { source: string; page: str
           ) : (
             <>
               {truncated && <p className="hint">{t.browser.truncated(entries.length)}</p>}
-              <Table label={`/${names.join('/')}`} columns={columns} rows={entries} id={({ name }) => name} text={({ name }) => name} sortedBy="name" />
+              <Table
+                label={`/${names.join('/')}`}
+                columns={columns}
+                rows={entries}
+                id={({ name }) => name}
+                text={({ name }) => name}
+                sortedBy="name"
+              />
             </>
           )
         }
@@ -124,7 +189,9 @@ function Breadcrumbs({ page, place }: { page: string; place: string[] }) {
           (depth > 0 || name !== NO_PARTITION) && (
             <span key={depth}>
               {' › '}
-              <Link href={page + to(...place.slice(0, depth + 1))}>{depth === 0 ? t.browser.partition(name) : name}</Link>
+              <Link href={page + to(...place.slice(0, depth + 1))}>
+                {depth === 0 ? t.browser.partition(name) : name}
+              </Link>
             </span>
           ),
       )}

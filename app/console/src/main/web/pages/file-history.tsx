@@ -23,7 +23,11 @@ export function FileHistoryPage({ system, id, place }: { system: string; id: str
   const [partition = NO_PARTITION, ...names] = place;
   const path = names.length === 0 ? '' : `${partition === NO_PARTITION ? '' : `${partition}:`}/${names.join('/')}`;
   return (
-    <Page title={t.fileHistory.title} within={{ title: volume?.name ?? id, href: to('volumes', system, id) }} about={t.fileHistory.about}>
+    <Page
+      title={t.fileHistory.title}
+      within={{ title: volume?.name ?? id, href: to('volumes', system, id) }}
+      about={t.fileHistory.about}
+    >
       <Search key={path} source={at(system, 'volumes', id, 'file-history')} path={path} />
       {snapshots.length > 1 && <Comparison system={system} snapshots={snapshots} />}
     </Page>
@@ -40,10 +44,18 @@ function Search({ source, path }: { source: string; path: string }) {
         className="query"
         onSubmit={(event) => {
           event.preventDefault();
-          setQuery(`${text === path || /^(\d+:)?\/[^*?]*$/.test(text) ? 'path' : 'pattern'}=${encodeURIComponent(text)}`);
+          setQuery(
+            `${text === path || /^(\d+:)?\/[^*?]*$/.test(text) ? 'path' : 'pattern'}=${encodeURIComponent(text)}`,
+          );
         }}
       >
-        <TextField label={t.fileHistory.wanted} hint={t.fileHistory.wantedHint} required value={text} onChange={setText} />
+        <TextField
+          label={t.fileHistory.wanted}
+          hint={t.fileHistory.wantedHint}
+          required
+          value={text}
+          onChange={setText}
+        />
         <button type="submit" className="primary">
           {t.fileHistory.search}
         </button>
@@ -58,10 +70,33 @@ function Versions({ request }: { request: string }) {
   const history = useMounted<FileHistory>(request);
   const columns: Column<FileVersion>[] = [
     { key: 'path', title: t.fileHistory.path, show: diskPath, by: diskPath },
-    { key: 'size', title: t.size, show: ({ type, sizeBytes }) => type === 'file' && bytes(sizeBytes), by: ({ sizeBytes }) => sizeBytes, isNumber: true, isExtra: true },
-    { key: 'modified', title: t.browser.modified, show: ({ modifiedAt }) => moment(modifiedAt, language), by: ({ modifiedAt }) => modifiedAt, isExtra: true },
-    { key: 'last', title: t.fileHistory.lastIn, show: (version) => <LastPlace version={version} />, by: ({ last }) => last.takenAt },
-    { key: 'deleted', title: t.fileHistory.goneAt, show: ({ deletedIn }) => deletedIn && moment(deletedIn.takenAt, language), isExtra: true },
+    {
+      key: 'size',
+      title: t.size,
+      show: ({ type, sizeBytes }) => type === 'file' && bytes(sizeBytes),
+      by: ({ sizeBytes }) => sizeBytes,
+      isNumber: true,
+      isExtra: true,
+    },
+    {
+      key: 'modified',
+      title: t.browser.modified,
+      show: ({ modifiedAt }) => moment(modifiedAt, language),
+      by: ({ modifiedAt }) => modifiedAt,
+      isExtra: true,
+    },
+    {
+      key: 'last',
+      title: t.fileHistory.lastIn,
+      show: (version) => <LastPlace version={version} />,
+      by: ({ last }) => last.takenAt,
+    },
+    {
+      key: 'deleted',
+      title: t.fileHistory.goneAt,
+      show: ({ deletedIn }) => deletedIn && moment(deletedIn.takenAt, language),
+      isExtra: true,
+    },
     { key: 'download', title: t.backups.actions, show: (version) => <Download version={version} /> },
   ];
   return (
@@ -76,7 +111,14 @@ function Versions({ request }: { request: string }) {
           {versions.length === 0 ? (
             <Empty title={t.fileHistory.notFound(snapshots)} />
           ) : (
-            <Table label={t.fileHistory.versions} columns={columns} rows={versions} id={(each) => `${each.first.id}${diskPath(each)}`} sortedBy="last" isDescending />
+            <Table
+              label={t.fileHistory.versions}
+              columns={columns}
+              rows={versions}
+              id={(each) => `${each.first.id}${diskPath(each)}`}
+              sortedBy="last"
+              isDescending
+            />
           )}
         </>
       )}
@@ -95,7 +137,8 @@ function sourceOf({ kind, system, id }: VersionPlace): string {
 /** Links to the directory that has the version. */
 function LastPlace({ version: { last, partition, path } }: { version: FileVersion }) {
   const { t, language } = useMessages();
-  const page = last.kind === 'backup' ? to('backups', last.system, last.id) : to('snapshots', last.system, last.id, 'files');
+  const page =
+    last.kind === 'backup' ? to('backups', last.system, last.id) : to('snapshots', last.system, last.id, 'files');
   return (
     <>
       <Link href={page + to(String(partition ?? NO_PARTITION), ...path.split('/').slice(1, -1))}>{last.name}</Link>
@@ -111,7 +154,11 @@ function Download({ version: { type, last, partition, path } }: { version: FileV
   const query = `?path=${encodeURIComponent(path)}${partition === null ? '' : `&partition=${partition}`}`;
   return (
     (type === 'file' || type === 'directory') && (
-      <a href={`/api/v1${sourceOf(last)}/content${query}`} download aria-label={`${label}${t.marks.colon}${path} · ${last.name}`}>
+      <a
+        href={`/api/v1${sourceOf(last)}/content${query}`}
+        download
+        aria-label={`${label}${t.marks.colon}${path} · ${last.name}`}
+      >
         {label}
       </a>
     )
@@ -131,7 +178,9 @@ function Comparison({ system, snapshots }: { system: string; snapshots: Volume[]
         onSubmit={(event) => {
           event.preventDefault();
           if (older.snapshot && newer.snapshot) {
-            setRequest(`${at(system, 'snapshots', newer.snapshot.uuid, 'file-changes')}?since=${encodeURIComponent(older.snapshot.uuid)}`);
+            setRequest(
+              `${at(system, 'snapshots', newer.snapshot.uuid, 'file-changes')}?since=${encodeURIComponent(older.snapshot.uuid)}`,
+            );
           }
         }}
       >
@@ -148,8 +197,18 @@ function Changes({ request }: { request: string }) {
   const { t } = useMessages();
   const found = useMounted<FileChanges>(request);
   const columns: Column<FileChange>[] = [
-    { key: 'path', title: t.fileHistory.path, show: ({ path, oldPath }) => (oldPath ? `${oldPath} → ${path}` : path), by: ({ path }) => path },
-    { key: 'change', title: t.fileHistory.change, show: ({ change }) => t.fileHistory.changeKinds[change], by: ({ change }) => change },
+    {
+      key: 'path',
+      title: t.fileHistory.path,
+      show: ({ path, oldPath }) => (oldPath ? `${oldPath} → ${path}` : path),
+      by: ({ path }) => path,
+    },
+    {
+      key: 'change',
+      title: t.fileHistory.change,
+      show: ({ change }) => t.fileHistory.changeKinds[change],
+      by: ({ change }) => change,
+    },
   ];
   return (
     <Loaded of={found}>
@@ -159,7 +218,14 @@ function Changes({ request }: { request: string }) {
         ) : (
           <>
             {truncated && <p className="hint">{t.fileHistory.truncated(changes.length)}</p>}
-            <Table label={t.fileHistory.changes} columns={columns} rows={changes} id={({ path }) => path} text={({ path }) => path} sortedBy="path" />
+            <Table
+              label={t.fileHistory.changes}
+              columns={columns}
+              rows={changes}
+              id={({ path }) => path}
+              text={({ path }) => path}
+              sortedBy="path"
+            />
           </>
         )
       }

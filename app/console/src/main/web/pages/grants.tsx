@@ -41,19 +41,40 @@ export function Grants({ volume }: { volume: Located<Volume> }) {
       </Section>
     );
   }
-  const add = <Opener label={t.grants.grant} needs="administrator" dialog={(onClose) => <NewGrant onGrant={grant} onClose={onClose} />} />;
+  const add = (
+    <Opener
+      label={t.grants.grant}
+      needs="administrator"
+      dialog={(onClose) => <NewGrant onGrant={grant} onClose={onClose} />}
+    />
+  );
   return (
-    <Section title={t.grants.title} about={list.data?.addresses.length === 0 ? t.grants.notListening : t.grants.about} actions={add}>
+    <Section
+      title={t.grants.title}
+      about={list.data?.addresses.length === 0 ? t.grants.notListening : t.grants.about}
+      actions={add}
+    >
       {granted?.grant.kind === 'client' && <Credentials granted={granted} />}
-      {list.data?.addresses.map((address) => <Command key={address} text={address} />)}
+      {list.data?.addresses.map((address) => (
+        <Command key={address} text={address} />
+      ))}
       <Lines of={{ ...list, data: list.data?.grants }} empty={<Empty title={t.grants.none} />}>
         {(each) => (
-          <Line key={`${each.kind} ${each.name}`} title={each.name} about={`${t.grants[each.kind]} · ${each.readOnly ? t.grants.readOnly : t.grants.readWrite}`}>
+          <Line
+            key={`${each.kind} ${each.name}`}
+            title={each.name}
+            about={`${t.grants[each.kind]} · ${each.readOnly ? t.grants.readOnly : t.grants.readWrite}`}
+          >
             <span>
               {t.settings.expires} <Time at={each.expires} none={t.never} />
             </span>
             {each.kind === 'client' && (
-              <Opener label={t.grants.renew} of={each.name} needs="administrator" dialog={(onClose) => <Renew name={each.name} onGrant={grant} onClose={onClose} />} />
+              <Opener
+                label={t.grants.renew}
+                of={each.name}
+                needs="administrator"
+                dialog={(onClose) => <Renew name={each.name} onGrant={grant} onClose={onClose} />}
+              />
             )}
             <Opener
               label={t.grants.revoke}
@@ -107,7 +128,13 @@ function NewGrant({ onGrant, onClose }: Granting) {
   const [certificate, setCertificate] = useState<string | null>(null);
   const request = kind === 'client' ? { kind, name, readOnly, certificate } : { kind, name };
   return (
-    <Dialog title={t.grants.grant} action={t.grants.grant} isReady={name !== ''} onClose={onClose} onDo={() => onGrant(request)}>
+    <Dialog
+      title={t.grants.grant}
+      action={t.grants.grant}
+      isReady={name !== ''}
+      onClose={onClose}
+      onDo={() => onGrant(request)}
+    >
       <Choice label={t.kind} value={kind} onChange={setKind} of={KINDS.map((each) => [each, t.grants[each]])} />
       <TextField label={t.name} value={name} onChange={setName} />
       {kind === 'client' && (
@@ -125,17 +152,33 @@ function Renew({ name, onGrant, onClose }: Granting & { name: string }) {
   const [certificate, setCertificate] = useState<string | null>(null);
   const renew = (): Promise<void> => onGrant({ kind: 'client', name, renew: true, certificate });
   return (
-    <Dialog title={t.changes.of(t.grants.renew, name)} action={t.grants.renew} isReady={certificate !== null} onClose={onClose} onDo={renew}>
+    <Dialog
+      title={t.changes.of(t.grants.renew, name)}
+      action={t.grants.renew}
+      isReady={certificate !== null}
+      onClose={onClose}
+      onDo={renew}
+    >
       <TextFileField label="client-cert.pem" hint={t.grants.renewHint} onChange={setCertificate} />
     </Dialog>
   );
 }
 
-function Revoke({ name, onRevoke, onClose }: Closing & { name: string; onRevoke: (allVolumes: boolean) => Promise<void> }) {
+function Revoke({
+  name,
+  onRevoke,
+  onClose,
+}: Closing & { name: string; onRevoke: (allVolumes: boolean) => Promise<void> }) {
   const { t } = useMessages();
   const [allVolumes, setAllVolumes] = useState(false);
   return (
-    <Dialog title={t.changes.of(t.grants.revoke, name)} action={t.grants.revoke} confirm={name} onClose={onClose} onDo={() => onRevoke(allVolumes)}>
+    <Dialog
+      title={t.changes.of(t.grants.revoke, name)}
+      action={t.grants.revoke}
+      confirm={name}
+      onClose={onClose}
+      onDo={() => onRevoke(allVolumes)}
+    >
       <p>{t.grants.loss}</p>
       <Check label={t.grants.allVolumes} value={allVolumes} onChange={setAllVolumes} />
     </Dialog>

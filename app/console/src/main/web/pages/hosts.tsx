@@ -30,15 +30,50 @@ export function Systems() {
     { key: 'state', title: t.state, show: (each) => <SystemStatus system={each} />, by: byStatus },
     { key: 'name', title: t.name, show: (each) => each.address, by: (each) => each.address },
     { key: 'where', title: t.hosts.where, show: (each) => each.location, isExtra: true },
-    { key: 'free', title: t.free, show: known((each) => bytes(each.freeBytes)), by: (each) => each.freeBytes, isNumber: true },
-    { key: 'capacity', title: t.capacity, show: known((each) => bytes(each.sizeBytes)), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
-    { key: 'volumes', title: t.pages.volumes, show: known((each) => each.volumes), by: (each) => each.volumes, isNumber: true, isExtra: true },
-    { key: 'snapshots', title: t.pages.snapshots, show: known((each) => each.snapshots), by: (each) => each.snapshots, isNumber: true, isExtra: true },
+    {
+      key: 'free',
+      title: t.free,
+      show: known((each) => bytes(each.freeBytes)),
+      by: (each) => each.freeBytes,
+      isNumber: true,
+    },
+    {
+      key: 'capacity',
+      title: t.capacity,
+      show: known((each) => bytes(each.sizeBytes)),
+      by: (each) => each.sizeBytes,
+      isNumber: true,
+      isExtra: true,
+    },
+    {
+      key: 'volumes',
+      title: t.pages.volumes,
+      show: known((each) => each.volumes),
+      by: (each) => each.volumes,
+      isNumber: true,
+      isExtra: true,
+    },
+    {
+      key: 'snapshots',
+      title: t.pages.snapshots,
+      show: known((each) => each.snapshots),
+      by: (each) => each.snapshots,
+      isNumber: true,
+      isExtra: true,
+    },
   ];
   const configure = <Link href="/settings/configuration">{t.hosts.toConfiguration}</Link>;
   return (
     <Loaded of={systems} empty={<Empty title={t.hosts.none} about={t.hosts.noneNext} action={configure} />}>
-      {(all) => <Table label={t.pages.hosts} rows={all} columns={columns} id={(each) => each.name} href={(each) => to('hosts', each.name)} />}
+      {(all) => (
+        <Table
+          label={t.pages.hosts}
+          rows={all}
+          columns={columns}
+          id={(each) => each.name}
+          href={(each) => to('hosts', each.name)}
+        />
+      )}
     </Loaded>
   );
 }
@@ -64,7 +99,8 @@ export function UnreachableHosts() {
     .data?.filter(({ state }) => state !== 'ok')
     .map((system) => (
       <p key={system.name} className="calm">
-        <SystemStatus system={system} /> <Link href={to('hosts', system.name)}>{t.hosts.unanswered(system.address)}</Link>
+        <SystemStatus system={system} />{' '}
+        <Link href={to('hosts', system.name)}>{t.hosts.unanswered(system.address)}</Link>
       </p>
     ));
 }
@@ -74,7 +110,11 @@ export function HostPage({ name }: { name: string }) {
   const systems = useResource<System[]>('/systems');
   const system = systems.data?.find((each) => each.name === name);
   return (
-    <Page title={system?.address ?? (systems.data ? name : '…')} within={{ title: t.pages.hosts, href: '/hosts' }} about={system && <SystemStatus system={system} />}>
+    <Page
+      title={system?.address ?? (systems.data ? name : '…')}
+      within={{ title: t.pages.hosts, href: '/hosts' }}
+      about={system && <SystemStatus system={system} />}
+    >
       <Loaded of={systems}>{() => (system ? <Details system={system} /> : <Empty title={t.gone} />)}</Loaded>
     </Page>
   );
@@ -92,7 +132,9 @@ function Details({ system }: { system: System }) {
       )}
       <AlertsOf system={system.name} />
       <Facts>
-        <Fact name={t.hosts.where}><span lang="en">{system.location}</span></Fact>
+        <Fact name={t.hosts.where}>
+          <span lang="en">{system.location}</span>
+        </Fact>
         <Fact name={t.hosts.lastSeenAt}>
           <Time at={system.lastSeenAt} none={t.never} />
         </Fact>

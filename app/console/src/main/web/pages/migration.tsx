@@ -22,7 +22,12 @@ interface Of {
   volume: Located<Volume>;
 }
 
-const TONES: Record<Migration['state'], Tone> = { copying: 'busy', finishing: 'busy', paused: 'warning', unknown: 'warning' };
+const TONES: Record<Migration['state'], Tone> = {
+  copying: 'busy',
+  finishing: 'busy',
+  paused: 'warning',
+  unknown: 'warning',
+};
 const WAIT_SECONDS = 600;
 
 function useMigration({ uuid }: Volume): Migration | undefined {
@@ -34,7 +39,13 @@ export function MoveButton({ volume }: Of) {
   const isMoving = useMigration(volume) !== undefined;
   return (
     volume.kind === 'thin' &&
-    !isMoving && <Opener label={t.migration.move} needs="administrator" dialog={(onClose) => <Start volume={volume} onClose={onClose} />} />
+    !isMoving && (
+      <Opener
+        label={t.migration.move}
+        needs="administrator"
+        dialog={(onClose) => <Start volume={volume} onClose={onClose} />}
+      />
+    )
   );
 }
 
@@ -47,13 +58,30 @@ function Start({ volume, onClose }: Of & Closing) {
   const [name, setName] = useState(volume.name);
   const pool = pools.find(({ uuid }) => uuid === chosen);
   const start = async (): Promise<void> => {
-    await change('POST', '/migrations', { system: volume.system, volume: volume.uuid, to: pool?.system, pool: pool?.uuid, name });
+    await change('POST', '/migrations', {
+      system: volume.system,
+      volume: volume.uuid,
+      to: pool?.system,
+      pool: pool?.uuid,
+      name,
+    });
     await changed();
   };
   return (
-    <Dialog title={t.changes.of(t.migration.move, volume.name)} action={t.migration.start} isReady={pool !== undefined && name !== ''} onDo={start} onClose={onClose}>
+    <Dialog
+      title={t.changes.of(t.migration.move, volume.name)}
+      action={t.migration.start}
+      isReady={pool !== undefined && name !== ''}
+      onDo={start}
+      onClose={onClose}
+    >
       <p>{t.migration.startAbout}</p>
-      <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, address(each.system, each.path)])} />
+      <Choice
+        label={t.recovery.target}
+        value={chosen}
+        onChange={setChosen}
+        of={pools.map((each) => [each.uuid, address(each.system, each.path)])}
+      />
       <TextField label={t.migration.name} value={name} onChange={setName} />
       <p className="hint">{t.recovery.otherTargets}</p>
       <Suggested task="migrate" system={volume.system} name={volume.uuid} />
@@ -75,8 +103,15 @@ function UnderWay({ migration, name }: { migration: Migration; name: string }) {
   usePolled('/migrations');
   const actions = (
     <>
-      <Opener label={t.migration.finish} style="primary" dialog={(onClose) => <Finish migration={migration} name={name} onClose={onClose} />} />
-      <Opener label={t.migration.cancel} dialog={(onClose) => <Cancel migration={migration} name={name} onClose={onClose} />} />
+      <Opener
+        label={t.migration.finish}
+        style="primary"
+        dialog={(onClose) => <Finish migration={migration} name={name} onClose={onClose} />}
+      />
+      <Opener
+        label={t.migration.cancel}
+        dialog={(onClose) => <Cancel migration={migration} name={name} onClose={onClose} />}
+      />
     </>
   );
   return (
@@ -127,7 +162,12 @@ function Cancel({ migration, name, onClose }: EndProps) {
   const end = useEnd(migration);
   const mayHaveMoved = migration.state === 'finishing' || migration.state === 'unknown';
   return (
-    <Dialog title={t.changes.of(t.migration.cancel, name)} action={t.migration.cancel} onDo={() => end('cancel')} onClose={onClose}>
+    <Dialog
+      title={t.changes.of(t.migration.cancel, name)}
+      action={t.migration.cancel}
+      onDo={() => end('cancel')}
+      onClose={onClose}
+    >
       <p>{mayHaveMoved ? t.migration.cancelLateAbout : t.migration.cancelAbout}</p>
     </Dialog>
   );
@@ -135,7 +175,9 @@ function Cancel({ migration, name, onClose }: EndProps) {
 
 function Moved({ moved }: { moved: MigrationResult }) {
   const { t } = useMessages();
-  const link = moved.system !== null && <Link href={to('volumes', moved.system, moved.uuid)}>{t.migration.showNew}</Link>;
+  const link = moved.system !== null && (
+    <Link href={to('volumes', moved.system, moved.uuid)}>{t.migration.showNew}</Link>
+  );
   return (
     <Section title={t.migration.moved} about={t.migration.movedAbout} actions={link}>
       <Facts>

@@ -30,7 +30,12 @@ interface Judged {
 }
 
 /** Lists cluster nodes with their actions. */
-export function Nodes({ title, system, nodes, ...judged }: Judged & { title: string; system: string; nodes: ClusterNode[] }) {
+export function Nodes({
+  title,
+  system,
+  nodes,
+  ...judged
+}: Judged & { title: string; system: string; nodes: ClusterNode[] }) {
   const { t } = useMessages();
   return (
     <Section title={title}>
@@ -55,13 +60,16 @@ function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
       {state === 'up' && status !== 'ok' ? (
         <Status of={{ status }} />
       ) : (
-        <State tone={state === 'up' ? 'good' : state === 'unknown' || mode === 'maintenance' ? calm : 'critical'}>{t.cluster.states[state]}</State>
+        <State tone={state === 'up' ? 'good' : state === 'unknown' || mode === 'maintenance' ? calm : 'critical'}>
+          {t.cluster.states[state]}
+        </State>
       )}
       <div>
         <strong>{name}</strong> {node.leader && <span className="tag">{t.cluster.leader}</span>}
         {isAway && <span className="tag">{t.cluster.modes[mode]}</span>}
         {node.throttled && <span className="tag">{t.io.throttled}</span>}
         <p>{node.address}</p>
+        {node.s3 && <p>{`S3${t.marks.colon}${node.s3}`}</p>}
         {mode === 'maintenance' && state === 'up' && <p>{node.safeToStop ? t.cluster.safe : t.cluster.unsafe}</p>}
         {mode === 'decommissioning' && <p>{t.cluster.remaining(count(node.remainingExtents ?? 0, language))}</p>}
       </div>
@@ -72,8 +80,15 @@ function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
           {node.asyncWal && <p className="error">{t.cluster.asyncWal}</p>}
           {node.disks.map((disk) => (
             <p key={disk.name} className={disk.failure === null ? undefined : 'error'}>
-              {disk.failure === null ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes)) : t.cluster.failedDisk(disk.name, disk.failure)}
-              {node.performanceTier && <> <span className="tag">{disk.performance ? t.tiers.title : t.tiers.capacity}</span></>}
+              {disk.failure === null
+                ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes))
+                : t.cluster.failedDisk(disk.name, disk.failure)}
+              {node.performanceTier && (
+                <>
+                  {' '}
+                  <span className="tag">{disk.performance ? t.tiers.title : t.tiers.capacity}</span>
+                </>
+              )}
             </p>
           ))}
         </div>
@@ -87,26 +102,51 @@ function NodeActions({ node, path }: Of) {
   const { t } = useMessages();
   const { name, role, state, mode } = node;
   const post = (verb: string) => (): Promise<void> => change('POST', `${path}/${verb}`).then(changed);
-  const asking = (label: string, about: string, onDo: () => Promise<void>, confirm?: string) => (onClose: () => void) => (
-    <Dialog title={t.changes.of(label, name)} action={label} confirm={confirm} onDo={onDo} onClose={onClose}>
-      <p>{about}</p>
-    </Dialog>
-  );
+  const asking =
+    (label: string, about: string, onDo: () => Promise<void>, confirm?: string) => (onClose: () => void) => (
+      <Dialog title={t.changes.of(label, name)} action={label} confirm={confirm} onDo={onDo} onClose={onClose}>
+        <p>{about}</p>
+      </Dialog>
+    );
   const remove = (): Promise<void> => change('DELETE', path).then(changed);
   return (
     <footer className="actions">
       {useSession().may('operator') && mode !== null && (
-        <Action label={mode === 'in-service' ? t.cluster.maintenance : t.cluster.resume} of={name} onDo={post(mode === 'in-service' ? 'maintenance' : 'resume')} />
+        <Action
+          label={mode === 'in-service' ? t.cluster.maintenance : t.cluster.resume}
+          of={name}
+          onDo={post(mode === 'in-service' ? 'maintenance' : 'resume')}
+        />
       )}
       {role === 'datanode' && state === 'up' && (
-        <Opener label={t.cluster.scrub} of={name} dialog={(onClose) => <Scrubbing node={node} path={`${path}/scrub`} onClose={onClose} />} />
+        <Opener
+          label={t.cluster.scrub}
+          of={name}
+          dialog={(onClose) => <Scrubbing node={node} path={`${path}/scrub`} onClose={onClose} />}
+        />
       )}
       {role === 'datanode' && mode !== 'decommissioning' && (
-        <Opener label={t.cluster.decommission} of={name} needs="administrator" dialog={asking(t.cluster.decommission, t.cluster.decommissionAbout, post('decommission'))} />
+        <Opener
+          label={t.cluster.decommission}
+          of={name}
+          needs="administrator"
+          dialog={asking(t.cluster.decommission, t.cluster.decommissionAbout, post('decommission'))}
+        />
       )}
       {/* A running node would rejoin. */}
       {state === 'down' && (
-        <Opener label={t.cluster.remove} of={name} style="dangerous" needs="administrator" dialog={asking(t.cluster.remove, t.cluster.removeAbout[role === 'master' || role === 'datanode' ? role : 'gateway'], remove, name)} />
+        <Opener
+          label={t.cluster.remove}
+          of={name}
+          style="dangerous"
+          needs="administrator"
+          dialog={asking(
+            t.cluster.remove,
+            t.cluster.removeAbout[role === 'master' || role === 'datanode' ? role : 'gateway'],
+            remove,
+            name,
+          )}
+        />
       )}
     </footer>
   );

@@ -30,23 +30,47 @@ export function Buckets({ system }: { system: string }) {
   const { may } = useSession();
   const path = at(system, 's3-buckets');
   const buckets = useResource<S3Bucket[]>(path);
-  const create = <Opener label={t.objects.newBucket} style="primary" dialog={(onClose) => <NewBucket path={path} onClose={onClose} />} />;
+  const create = (
+    <Opener
+      label={t.objects.newBucket}
+      style="primary"
+      dialog={(onClose) => <NewBucket path={path} onClose={onClose} />}
+    />
+  );
   return (
     <Section title={t.objects.buckets} about={t.objects.bucketsAbout} actions={create}>
       <Lines of={buckets} empty={<Empty title={t.objects.noBuckets} />}>
         {(bucket) => {
           const { name, createdAt, keepsVersions, quotaBytes, usedBytes, publicPrefixes } = bucket;
           return (
-            <Line key={name} title={<Link href={directoryAddress(system, `${name}/`)}>{name}</Link>} about={keepsVersions ? t.objects.versioned : t.objects.unversioned}>
-              {publicPrefixes.length > 0 && <State tone="warning">{t.objects.isPublic(publicPrefixes.join(t.marks.list))}</State>}
+            <Line
+              key={name}
+              title={<Link href={directoryAddress(system, `${name}/`)}>{name}</Link>}
+              about={keepsVersions ? t.objects.versioned : t.objects.unversioned}
+            >
+              {publicPrefixes.length > 0 && (
+                <State tone="warning">{t.objects.isPublic(publicPrefixes.join(t.marks.list))}</State>
+              )}
               {quotaBytes !== null && <span>{t.objects.usage(bytes(usedBytes), bytes(quotaBytes))}</span>}
               {createdAt && (
                 <span>
                   {t.created} <Time at={createdAt} />
                 </span>
               )}
-              <Opener label={t.change} of={name} needs="administrator" dialog={(onClose) => <EditBucket path={path} bucket={bucket} onClose={onClose} />} />
-              {may('administrator') && <DeleteButton name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.bucketLoss} />}
+              <Opener
+                label={t.change}
+                of={name}
+                needs="administrator"
+                dialog={(onClose) => <EditBucket path={path} bucket={bucket} onClose={onClose} />}
+              />
+              {may('administrator') && (
+                <DeleteButton
+                  name={name}
+                  path={path + to(name)}
+                  title={t.changes.of(t.delete, name)}
+                  loss={t.objects.bucketLoss}
+                />
+              )}
             </Line>
           );
         }}
@@ -74,11 +98,29 @@ function EditBucket({ path, bucket, onClose }: Closing & { path: string; bucket:
   const quotaBytes = quota === null ? null : quota.trim() === '' ? 0 : parseBytes(quota) || null;
   const isInvalid = quota !== null && quotaBytes === null;
   const publicPrefixes = prefixes?.split(SEPARATOR).flatMap((prefix) => prefix.trim() || []) ?? null;
-  const save = (): Promise<void> => change('PATCH', path + to(bucket.name), { quotaBytes, publicPrefixes }).then(() => refresh(path));
+  const save = (): Promise<void> =>
+    change('PATCH', path + to(bucket.name), { quotaBytes, publicPrefixes }).then(() => refresh(path));
   return (
-    <Dialog title={t.changes.of(t.change, bucket.name)} action={t.save} isReady={!isInvalid && (quota ?? prefixes) !== null} onClose={onClose} onDo={save}>
-      <TextField label={t.objects.quota} hint={t.objects.quotaHint} error={isInvalid ? t.sizeError : undefined} value={quota ?? (bucket.quotaBytes === null ? '' : bytes(bucket.quotaBytes))} onChange={setQuota} />
-      <TextField label={t.objects.publicPrefixes} hint={t.objects.publicHint} value={prefixes ?? bucket.publicPrefixes.join(SEPARATOR)} onChange={setPrefixes} />
+    <Dialog
+      title={t.changes.of(t.change, bucket.name)}
+      action={t.save}
+      isReady={!isInvalid && (quota ?? prefixes) !== null}
+      onClose={onClose}
+      onDo={save}
+    >
+      <TextField
+        label={t.objects.quota}
+        hint={t.objects.quotaHint}
+        error={isInvalid ? t.sizeError : undefined}
+        value={quota ?? (bucket.quotaBytes === null ? '' : bytes(bucket.quotaBytes))}
+        onChange={setQuota}
+      />
+      <TextField
+        label={t.objects.publicPrefixes}
+        hint={t.objects.publicHint}
+        value={prefixes ?? bucket.publicPrefixes.join(SEPARATOR)}
+        onChange={setPrefixes}
+      />
     </Dialog>
   );
 }
@@ -96,10 +138,20 @@ export function Files({ system, prefix }: { system: string; prefix: string }) {
       <Loaded of={page}>
         {({ directories, files, next }) => (
           <>
-            {directories.length + files.length === 0 && <Empty title={t.objects.noFiles} about={t.objects.noFilesNext} action={<Suggested task="upload" system={system} />} />}
+            {directories.length + files.length === 0 && (
+              <Empty
+                title={t.objects.noFiles}
+                about={t.objects.noFilesNext}
+                action={<Suggested task="upload" system={system} path={prefix} />}
+              />
+            )}
             <ul className="lines">
               {directories.map((path) => (
-                <Line key={path} title={<Link href={directoryAddress(system, path)}>{nameOf(path)}</Link>} about={t.objects.directory}>
+                <Line
+                  key={path}
+                  title={<Link href={directoryAddress(system, path)}>{nameOf(path)}</Link>}
+                  about={t.objects.directory}
+                >
                   {null}
                 </Line>
               ))}
@@ -107,11 +159,20 @@ export function Files({ system, prefix }: { system: string; prefix: string }) {
                 <Line key={id} title={nameOf(path)} about={bytes(sizeBytes)}>
                   <Time at={modifiedAt} />
                   {may('administrator') && (
-                    <a href={`/api/v1${at(system, 'files', id, 'download')}`} download aria-label={`${t.objects.download}${t.marks.colon}${nameOf(path)}`}>
+                    <a
+                      href={`/api/v1${at(system, 'files', id, 'download')}`}
+                      download
+                      aria-label={`${t.objects.download}${t.marks.colon}${nameOf(path)}`}
+                    >
                       {t.objects.download}
                     </a>
                   )}
-                  <DeleteButton name={nameOf(path)} path={at(system, 'files', id)} title={t.changes.of(t.delete, path)} loss={t.objects.fileLoss} />
+                  <DeleteButton
+                    name={nameOf(path)}
+                    path={at(system, 'files', id)}
+                    title={t.changes.of(t.delete, path)}
+                    loss={t.objects.fileLoss}
+                  />
                 </Line>
               ))}
             </ul>
@@ -154,7 +215,13 @@ export function AccessKeys({ system }: { system: string }) {
   const path = at(system, 'keys');
   const keys = useResource<AccessKey[]>(path);
   const [issued, setIssued] = useState<IssuedKey | null>(null);
-  const create = <Opener label={t.objects.newKey} style="primary" dialog={(onClose) => <NewKey path={path} onClose={onClose} onIssued={setIssued} />} />;
+  const create = (
+    <Opener
+      label={t.objects.newKey}
+      style="primary"
+      dialog={(onClose) => <NewKey path={path} onClose={onClose} onIssued={setIssued} />}
+    />
+  );
   return (
     <Section title={t.objects.keys} about={t.objects.keysAbout} actions={create}>
       {issued && (
@@ -165,17 +232,34 @@ export function AccessKeys({ system }: { system: string }) {
       )}
       <Lines of={keys} empty={<Empty title={t.objects.noKeys} />}>
         {({ id, name, role, prefixes, expiresAt, suspended }) => (
-          <Line key={id} title={name} about={[id, t.roles[role], prefixes.length > 0 ? t.settings.onlyFor(prefixes.join(t.marks.list)) : t.objects.allBuckets].join(' · ')}>
+          <Line
+            key={id}
+            title={name}
+            about={[
+              id,
+              t.roles[role],
+              prefixes.length > 0 ? t.settings.onlyFor(prefixes.join(t.marks.list)) : t.objects.allBuckets,
+            ].join(' · ')}
+          >
             {suspended && (
               <>
                 <State tone="warning">{t.objects.suspended}</State>
-                <Action label={t.objects.confirm} of={name} onDo={() => change('POST', path + to(name, 'confirm')).then(keys.reload)} />
+                <Action
+                  label={t.objects.confirm}
+                  of={name}
+                  onDo={() => change('POST', path + to(name, 'confirm')).then(keys.reload)}
+                />
               </>
             )}
             <span>
               {t.settings.expires} <Time at={expiresAt} none={t.never} />
             </span>
-            <DeleteButton name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.keyLoss} />
+            <DeleteButton
+              name={name}
+              path={path + to(name)}
+              title={t.changes.of(t.delete, name)}
+              loss={t.objects.keyLoss}
+            />
           </Line>
         )}
       </Lines>
@@ -193,7 +277,13 @@ function NewKey({ path, onClose, onIssued }: Closing & { path: string; onIssued:
   const [secret, setSecret] = useState('');
   const create = async (): Promise<void> => {
     const prefixes = limits.split(',').flatMap((limit) => limit.trim() || []);
-    const issued = await change<IssuedKey>('POST', path, { name, role, prefixes, validForSeconds: days === 0 ? null : days * 86_400, ...(id && { id, secret }) });
+    const issued = await change<IssuedKey>('POST', path, {
+      name,
+      role,
+      prefixes,
+      validForSeconds: days === 0 ? null : days * 86_400,
+      ...(id && { id, secret }),
+    });
     if (!id) {
       onIssued(issued);
     }
@@ -202,11 +292,30 @@ function NewKey({ path, onClose, onIssued }: Closing & { path: string; onIssued:
   return (
     <Dialog title={t.objects.newKey} action={t.create} isReady={name !== ''} onClose={onClose} onDo={create}>
       <TextField label={t.name} hint={t.settings.tokenNameHint} value={name} onChange={setName} />
-      <Choice label={t.settings.role} hint={t.objects[role]} value={role} onChange={setRole} of={ROLES.map((each) => [each, t.roles[each]])} />
+      <Choice
+        label={t.settings.role}
+        hint={t.objects[role]}
+        value={role}
+        onChange={setRole}
+        of={ROLES.map((each) => [each, t.roles[each]])}
+      />
       <TextField label={t.settings.scopes} hint={t.objects.prefixesHint} value={limits} onChange={setLimits} />
-      <Choice label={t.settings.expires} value={days} onChange={setDays} of={KEY_DAYS.map((each) => [each, each === 0 ? t.never : t.days(each)])} />
+      <Choice
+        label={t.settings.expires}
+        value={days}
+        onChange={setDays}
+        of={KEY_DAYS.map((each) => [each, each === 0 ? t.never : t.days(each)])}
+      />
       <TextField label={t.objects.oldId} hint={t.objects.oldIdHint} value={id} onChange={setId} />
-      {id && <TextField label={t.backups.fields.secretAccessKey} type="password" autoComplete="new-password" value={secret} onChange={setSecret} />}
+      {id && (
+        <TextField
+          label={t.backups.fields.secretAccessKey}
+          type="password"
+          autoComplete="new-password"
+          value={secret}
+          onChange={setSecret}
+        />
+      )}
     </Dialog>
   );
 }

@@ -40,7 +40,11 @@ export function OverviewPage() {
                 <SpaceSummary space={all.space} thresholds={thresholds} />
               </Section>
               <Section title={t.overview.earliest}>
-                {all.earliestFull ? <Earliest forecast={all.earliestFull} /> : <Empty title={t.overview.noDate} about={t.overview.noDateAbout} />}
+                {all.earliestFull ? (
+                  <Earliest forecast={all.earliestFull} />
+                ) : (
+                  <Empty title={t.overview.noDate} about={t.overview.noDateAbout} />
+                )}
               </Section>
             </div>
           </>
@@ -137,7 +141,8 @@ function Earliest({ forecast }: { forecast: Forecast }) {
   const { system, uuid, target, fullAt, fullFrom, fullTo } = forecast;
   const pool = find(useStorage('pools', system).data, uuid);
   const volume = find(useStorage(target === 'snapshot-store' ? 'snapshots' : 'volumes', system).data, uuid);
-  const range = fullFrom && fullTo ? t.overview.between(day(fullFrom, language), day(fullTo, language)) : t.overview.noRange;
+  const range =
+    fullFrom && fullTo ? t.overview.between(day(fullFrom, language), day(fullTo, language)) : t.overview.noRange;
   return (
     <>
       <p className="figure">
@@ -149,7 +154,9 @@ function Earliest({ forecast }: { forecast: Forecast }) {
       <ForecastChart of={forecast} height={150} />
       <div className="actions">
         {pool && <ExtendPool pool={pool} isMetadata={target === 'metadata'} />}
-        {volume && canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
+        {volume && canGrow(volume) && (
+          <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />
+        )}
         <Link href={volume ? pageOf(volume) : to('pools', system, uuid)}>{t.overview.whatFills}</Link>
       </div>
     </>

@@ -24,8 +24,21 @@ export function ChangePassword({ onClose }: Closing) {
       }}
     >
       <p>{t.password.about}</p>
-      <TextField label={t.password.current} type="password" autoComplete="current-password" value={current} onChange={setCurrent} />
-      <TextField label={t.password.next} hint={t.settings.passwordHint(MIN_PASSWORD_LENGTH)} type="password" autoComplete="new-password" value={next} onChange={setNext} />
+      <TextField
+        label={t.password.current}
+        type="password"
+        autoComplete="current-password"
+        value={current}
+        onChange={setCurrent}
+      />
+      <TextField
+        label={t.password.next}
+        hint={t.settings.passwordHint(MIN_PASSWORD_LENGTH)}
+        type="password"
+        autoComplete="new-password"
+        value={next}
+        onChange={setNext}
+      />
     </Dialog>
   );
 }

@@ -23,13 +23,15 @@ import { useMessages } from '../messages/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { PolicyBackups } from './backup-status.tsx';
 import { useAddress, useSystemLabel } from '../storage.ts';
-import { localized } from '../message-text.ts';
+import { localized } from '../server-text.ts';
 import { PolicyWarnings, editPolicy } from './policy-warnings.tsx';
 
 export function PoliciesPage() {
   const { t } = useMessages();
   const policies = useResource<Policy[]>('/policies');
-  const make = <Opener label={t.policies.create} style="primary" dialog={(onClose) => <CreatePolicy onClose={onClose} />} />;
+  const make = (
+    <Opener label={t.policies.create} style="primary" dialog={(onClose) => <CreatePolicy onClose={onClose} />} />
+  );
   return (
     <Page title={t.pages.policies} about={t.policies.about} actions={make}>
       <Loaded of={policies} empty={<Empty title={t.policies.none} about={t.policies.noneNext} action={make} />}>
@@ -44,12 +46,36 @@ function Policies({ policies }: { policies: Policy[] }) {
   const columns: Column<Policy>[] = [
     { key: 'state', title: t.state, show: (each) => <PolicyStatus policy={each} /> },
     { key: 'name', title: t.name, show: (each) => each.title || each.id, by: (each) => each.title || each.id },
-    { key: 'schedule', title: t.policies.howOften, show: (each) => t.policies.periods[each.schedule] ?? <code>{each.schedule}</code>, isExtra: true },
-    { key: 'next', title: t.policies.next, show: (each) => <Time at={each.enabled ? each.next[0]?.due : null} />, by: (each) => each.next[0]?.due ?? '~' },
+    {
+      key: 'schedule',
+      title: t.policies.howOften,
+      show: (each) => t.policies.periods[each.schedule] ?? <code>{each.schedule}</code>,
+      isExtra: true,
+    },
+    {
+      key: 'next',
+      title: t.policies.next,
+      show: (each) => <Time at={each.enabled ? each.next[0]?.due : null} />,
+      by: (each) => each.next[0]?.due ?? '~',
+    },
     { key: 'last', title: t.policies.last, show: (each) => <LastRun policy={each} />, isExtra: true },
-    { key: 'volumes', title: t.pages.volumes, show: (each) => each.volumes.length, by: (each) => each.volumes.length, isNumber: true },
+    {
+      key: 'volumes',
+      title: t.pages.volumes,
+      show: (each) => each.volumes.length,
+      by: (each) => each.volumes.length,
+      isNumber: true,
+    },
   ];
-  return <Table label={t.pages.policies} rows={policies} columns={columns} id={(each) => each.id} href={(each) => to('policies', each.id)} />;
+  return (
+    <Table
+      label={t.pages.policies}
+      rows={policies}
+      columns={columns}
+      id={(each) => each.id}
+      href={(each) => to('policies', each.id)}
+    />
+  );
 }
 
 function useAlertsOf({ id }: Policy): Alert[] {
@@ -60,7 +86,14 @@ function useAlertsOf({ id }: Policy): Alert[] {
 function PolicyStatus({ policy }: { policy: Policy }) {
   const { t } = useMessages();
   const status = statusOf(useAlertsOf(policy));
-  return policy.enabled ? <Status of={{ status }} /> : <State tone={status === 'critical' ? status : 'warning'}>{t.policies.paused}</State>;
+  if (policy.enabled && status === 'ok' && policy.volumes.length === 0) {
+    return <State tone="warning">{t.policies.matchesNothing}</State>;
+  }
+  return policy.enabled ? (
+    <Status of={{ status }} />
+  ) : (
+    <State tone={status === 'critical' ? status : 'warning'}>{t.policies.paused}</State>
+  );
 }
 
 const RESULTS: Record<string, Tone> = { succeeded: 'good', done: 'good', failed: 'critical' };
@@ -70,7 +103,10 @@ function LastRun({ policy }: { policy: Policy }) {
   const run = policy.lastRun;
   return run ? (
     <span title={run.reason ?? ''}>
-      <State tone={RESULTS[run.result ?? ''] ?? 'quiet'}>{run.result ? (t.results[run.result] ?? run.result) : t.tasks.states.running}</State> <Time at={run.at} />
+      <State tone={RESULTS[run.result ?? ''] ?? 'quiet'}>
+        {run.result ? (t.results[run.result] ?? run.result) : t.tasks.states.running}
+      </State>{' '}
+      <Time at={run.at} />
     </span>
   ) : (
     <span className="hint">{t.policies.never}</span>
@@ -112,7 +148,9 @@ function Actions({ policy }: { policy: Policy }) {
       <p>{about}</p>
     </Dialog>
   );
-  const [turn, turnAbout] = policy.enabled ? [t.policies.pause, t.policies.pauseAbout] : [t.policies.resume, t.policies.resumeAbout];
+  const [turn, turnAbout] = policy.enabled
+    ? [t.policies.pause, t.policies.pauseAbout]
+    : [t.policies.resume, t.policies.resumeAbout];
   const remove = async (): Promise<void> => {
     await write('DELETE', path);
     go('/policies', 'replace');
@@ -122,12 +160,25 @@ function Actions({ policy }: { policy: Policy }) {
       <Opener
         label={t.policies.run}
         dialog={(onClose) => (
-          <PlanDialog title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} onClose={onClose} />
+          <PlanDialog
+            title={t.changes.of(t.actions.run, name)}
+            action={t.policies.run}
+            wish={{ method: 'POST', path: `${path}/run` }}
+            onClose={onClose}
+          />
         )}
       />
       {/* The key closes an open dialog if another user toggles the policy, which would otherwise invert the action. */}
-      <Opener key={turn} label={turn} dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))} />
-      <Opener label={t.policies.remove} style="dangerous" dialog={asking(t.policies.remove, t.policies.removeAbout, remove)} />
+      <Opener
+        key={turn}
+        label={turn}
+        dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))}
+      />
+      <Opener
+        label={t.policies.remove}
+        style="dangerous"
+        dialog={asking(t.policies.remove, t.policies.removeAbout, remove)}
+      />
     </>
   );
 }
@@ -135,12 +186,25 @@ function Actions({ policy }: { policy: Policy }) {
 type ClassicSettings = Pick<Policy, 'perOrigin' | 'onOriginGrowth'>;
 
 /** The settings that only the classic snapshots of LVM have. */
-function ClassicFields({ value, onChange }: { value: ClassicSettings; onChange: (changed: Partial<ClassicSettings>) => void }) {
+function ClassicFields({
+  value,
+  onChange,
+}: {
+  value: ClassicSettings;
+  onChange: (changed: Partial<ClassicSettings>) => void;
+}) {
   const { t } = useMessages();
   const { classic } = t.policies;
   return (
     <>
-      <TextField label={classic.perOrigin} hint={classic.perOriginHint} type="number" min={1} value={String(value.perOrigin)} onChange={(count) => onChange({ perOrigin: Number(count) })} />
+      <TextField
+        label={classic.perOrigin}
+        hint={classic.perOriginHint}
+        type="number"
+        min={1}
+        value={String(value.perOrigin)}
+        onChange={(count) => onChange({ perOrigin: Number(count) })}
+      />
       <Choice<string>
         label={classic.onOriginGrowth}
         hint={classic.onOriginGrowthHint}
@@ -188,14 +252,22 @@ function Edited({ policy }: { policy: Policy }) {
       <Section title={t.policies.covers}>
         <Facts>
           <Fact name={t.pages.volumes}>
-            {policy.volumes.length === 0 ? t.policies.coversNothing : <Tags of={policy.selected.map(({ system, name }) => address(system, name))} />}
+            {policy.volumes.length === 0 ? (
+              t.policies.coversNothing
+            ) : (
+              <Tags of={policy.selected.map(({ system, name }) => address(system, name))} />
+            )}
           </Fact>
           <Fact name={t.policies.last}>
             <LastRun policy={policy} />
           </Fact>
           {policy.classicSnapshots && (
             <Fact name={t.policies.classic.title}>
-              {t.policies.classic.cost(policy.classicSnapshots.volumes.join(t.marks.list), policy.classicSnapshots.kept, policy.classicSnapshots.writes)}
+              {t.policies.classic.cost(
+                policy.classicSnapshots.volumes.join(t.marks.list),
+                policy.classicSnapshots.kept,
+                policy.classicSnapshots.writes,
+              )}
             </Fact>
           )}
           {policy.copies.length > 0 && (
@@ -203,7 +275,10 @@ function Edited({ policy }: { policy: Policy }) {
               <ul>
                 {policy.copies.map((copy) => (
                   <li key={`${copy.system} ${copy.target}`}>
-                    {t.policies.copiedTo(labelOf(copy.system), [labelOf(copy.target), copy.pool].filter(Boolean).join(' / '))}{' '}
+                    {t.policies.copiedTo(
+                      labelOf(copy.system),
+                      [labelOf(copy.target), copy.pool].filter(Boolean).join(' / '),
+                    )}{' '}
                     {copy.upTo ? <Time at={copy.upTo} /> : <span className="hint">{t.policies.copiedNothing}</span>}
                   </li>
                 ))}
@@ -216,8 +291,19 @@ function Edited({ policy }: { policy: Policy }) {
       <Section title={t.policies.when}>
         <fieldset className="policy" disabled={!may('operator')}>
           <legend className="unseen">{t.policies.when}</legend>
-          <ScheduleField key={discarded} value={draft.schedule} onChange={(schedule) => setEdited({ ...edited, schedule })} />
-          <TextField label={t.policies.zone} list="zones" value={draft.zone} onChange={(zone) => setEdited({ ...edited, zone })} />
+          <ScheduleField
+            key={discarded}
+            value={draft.schedule}
+            onChange={(schedule) => setEdited({ ...edited, schedule })}
+          />
+          {/* The zone decides which backups count as a day's, so it is part of their retention. */}
+          <TextField
+            label={t.policies.zone}
+            readOnly={policy.backups.length > 0 && !may('administrator')}
+            list="zones"
+            value={draft.zone}
+            onChange={(zone) => setEdited({ ...edited, zone })}
+          />
           <datalist id="zones">
             {ZONES.map((zone) => (
               <option key={zone}>{zone}</option>
@@ -231,15 +317,23 @@ function Edited({ policy }: { policy: Policy }) {
                 type="number"
                 min={0}
                 value={String(draft.retention[bucket] ?? 0)}
-                onChange={(kept) => setEdited({ ...edited, retention: { ...edited.retention, [bucket]: Math.max(0, Number(kept)) } })}
+                onChange={(kept) =>
+                  setEdited({ ...edited, retention: { ...edited.retention, [bucket]: Math.max(0, Number(kept)) } })
+                }
               />
             ))}
           </div>
-          {policy.classicSnapshots && <ClassicFields value={draft} onChange={(changed) => setEdited({ ...edited, ...changed })} />}
+          {policy.classicSnapshots && (
+            <ClassicFields value={draft} onChange={(changed) => setEdited({ ...edited, ...changed })} />
+          )}
         </fieldset>
         {isChanged && (
           <div className="actions">
-            <Action label={t.save} style="primary" onDo={() => write('PATCH', to('policies', policy.id), edited).then(discard)} />
+            <Action
+              label={t.save}
+              style="primary"
+              onDo={() => write('PATCH', to('policies', policy.id), edited).then(discard)}
+            />
             <button type="button" onClick={discard}>
               {t.policies.discard}
             </button>
@@ -256,7 +350,12 @@ const PREVIEW_DAYS = 35;
 /** Previews the run times and the retention of a draft. */
 function Preview({ draft: { schedule, zone, retention } }: { draft: Draft }) {
   const { t, language } = useMessages();
-  const { answer, asked, problem } = usePreview<PolicyPreview>('POST', '/policies/preview', { schedule, zone, retention, days: PREVIEW_DAYS });
+  const { answer, asked, problem } = usePreview<PolicyPreview>('POST', '/policies/preview', {
+    schedule,
+    zone,
+    retention,
+    days: PREVIEW_DAYS,
+  });
   // Do not use the zone being typed, which may be incomplete.
   const preview = answer && { ...answer, zone: (asked as Draft).zone };
   return (
@@ -314,9 +413,13 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
             aria-pressed={day.date === chosen}
             onClick={() => setChosen(day.date === chosen ? null : day.date)}
           >
-            {day === first || day.date.endsWith('-01') ? month.format(Date.parse(day.date)) : Number(day.date.slice(-2))}
+            {day === first || day.date.endsWith('-01')
+              ? month.format(Date.parse(day.date))
+              : Number(day.date.slice(-2))}
             {day.kept.length > 0 && (
-              <small>{day.longestDays === null && preview.truncatedAt ? '?' : t.policies.keptFor(day.longestDays)}</small>
+              <small>
+                {day.longestDays === null && preview.truncatedAt ? '?' : t.policies.keptFor(day.longestDays)}
+              </small>
             )}
             <span className="unseen"> {t.policies.keptOn(day.date, day.kept.length)}</span>
           </button>
@@ -363,7 +466,12 @@ function ScheduleField({ value, onChange }: { value: string; onChange: (schedule
   };
   return (
     <div className="field">
-      <Choice label={t.policies.howOften} value={isCron ? '' : value} onChange={choose} of={[...Object.entries(t.policies.periods), ['', t.policies.other]]} />
+      <Choice
+        label={t.policies.howOften}
+        value={isCron ? '' : value}
+        onChange={choose}
+        of={[...Object.entries(t.policies.periods), ['', t.policies.other]]}
+      />
       {isCron && <TextField label={t.policies.cron} hint={t.policies.cronHint} value={value} onChange={onChange} />}
     </div>
   );
@@ -388,23 +496,53 @@ export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<V
   const system = chosen ?? systems[0]?.name ?? '';
   const keep = typed ?? USUALLY_KEPT[schedule] ?? '7';
   const make = async (): Promise<void> => {
-    const { id } = await editPolicy('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep), backups: backup === '' ? [] : [backup], ...classic });
+    const { id } = await editPolicy('POST', '/policies', {
+      system,
+      volumes: [pattern],
+      schedule,
+      keep: Number(keep),
+      backups: backup === '' ? [] : [backup],
+      ...classic,
+    });
     await refresh('/policies');
     go(to('policies', id));
   };
   return (
-    <Dialog title={volume ? t.policies.createFor(volume.name) : t.policies.create} action={t.create} isReady={pattern !== '' && /^[1-9]\d*$/.test(keep)} onClose={onClose} onDo={make}>
-      {!volume && systems.length > 1 && <Choice label={t.hosts.one} value={system} onChange={setSystem} of={systems.map(({ name, address }) => [name, address])} />}
-      {!volume && <TextField label={t.pages.volumes} hint={t.policies.volumesHint} value={pattern} onChange={setPattern} />}
+    <Dialog
+      title={volume ? t.policies.createFor(volume.name) : t.policies.create}
+      action={t.create}
+      isReady={pattern !== '' && /^[1-9]\d*$/.test(keep)}
+      onClose={onClose}
+      onDo={make}
+    >
+      {!volume && systems.length > 1 && (
+        <Choice
+          label={t.hosts.one}
+          value={system}
+          onChange={setSystem}
+          of={systems.map(({ name, address }) => [name, address])}
+        />
+      )}
+      {!volume && (
+        <TextField label={t.pages.volumes} hint={t.policies.volumesHint} value={pattern} onChange={setPattern} />
+      )}
       <ScheduleField value={schedule} onChange={setSchedule} />
       <TextField label={t.policies.buckets.last} hint={t.policies.keepHint} value={keep} onChange={setKeep} />
       {repositories.length > 0 && (
-        <Choice label={t.backups.backUpTo} value={backup} onChange={setBackup} of={[['', t.none], ...repositories.map(({ name }): [string, string] => [name, name])]} />
+        <Choice
+          label={t.backups.backUpTo}
+          value={backup}
+          onChange={setBackup}
+          of={[['', t.none], ...repositories.map(({ name }): [string, string] => [name, name])]}
+        />
       )}
       {(!volume || volume.capabilities.includes('classic-snapshot')) && (
         <details open={volume !== undefined}>
           <summary>{t.policies.classic.title}</summary>
-          <ClassicFields value={{ ...DEFAULT_CLASSIC, ...classic }} onChange={(changed) => setClassic({ ...classic, ...changed })} />
+          <ClassicFields
+            value={{ ...DEFAULT_CLASSIC, ...classic }}
+            onChange={(changed) => setClassic({ ...classic, ...changed })}
+          />
         </details>
       )}
     </Dialog>

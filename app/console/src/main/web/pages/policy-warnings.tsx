@@ -1,7 +1,7 @@
 import type { Policy } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { State } from '../components/widgets.tsx';
-import { localized } from '../message-text.ts';
+import { localized } from '../server-text.ts';
 import { useMessages } from '../messages/index.ts';
 import { store } from '../store.ts';
 

@@ -21,6 +21,7 @@ import { UnreachableHosts } from './hosts.tsx';
 import { PropertiesSection } from './properties.tsx';
 import { Replicas } from './replicas.tsx';
 import { ClearDiskErrors, ScrubPool } from './scrub.tsx';
+import { TrashLine } from './trash.tsx';
 import { Volumes } from './volumes.tsx';
 import { Suggested } from '../components/suggested.tsx';
 
@@ -51,14 +52,30 @@ export function Pools({ system }: { system?: string }) {
   const columns: Column<Located<Pool>>[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
     { key: 'name', title: t.name, show: nameOf, by: nameOf },
-    { key: 'kind', title: t.kind, show: (each) => t.held[each.kind] ?? each.kind, by: (each) => each.kind, isExtra: true },
-    { key: 'full', title: t.full, show: (each) => <Fullness label={each.name} space={each.space} thresholds={each.thresholds} />, by: (each) => each.space.fullRatio },
+    {
+      key: 'kind',
+      title: t.kind,
+      show: (each) => t.held[each.kind] ?? each.kind,
+      by: (each) => each.kind,
+      isExtra: true,
+    },
+    {
+      key: 'full',
+      title: t.full,
+      show: (each) => <Fullness label={each.name} space={each.space} thresholds={each.thresholds} />,
+      by: (each) => each.space.fullRatio,
+    },
     {
       key: 'metadata',
       title: t.pools.metadata,
       show: (each) =>
         each.metadataCapacityBytes !== null && (
-          <Usage label={each.name} used={each.metadataUsedBytes ?? 0} whole={each.metadataCapacityBytes} thresholds={each.metadataThresholds} />
+          <Usage
+            label={each.name}
+            used={each.metadataUsedBytes ?? 0}
+            whole={each.metadataCapacityBytes}
+            thresholds={each.metadataThresholds}
+          />
         ),
       isExtra: true,
     },
@@ -72,7 +89,10 @@ export function Pools({ system }: { system?: string }) {
   const shown = columns.filter(({ key }) => (key !== 'metadata' || hasMetadata) && (key !== 'reserved' || hasReserved));
   const pageOf = (each: Located<Pool>): string => to('pools', each.system, each.uuid);
   return (
-    <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Suggested task="serve-pool" />} />}>
+    <Loaded
+      of={pools}
+      empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Suggested task="serve-pool" />} />}
+    >
       {(all) => <Table label={t.pages.pools} rows={all} columns={shown} id={pageOf} href={pageOf} />}
     </Loaded>
   );
@@ -123,6 +143,13 @@ function Details({ pool }: { pool: Located<Pool> }) {
   const { t } = useMessages();
   const address = useAddress();
   const volumes = useStorage('volumes', pool.system).data?.filter(({ poolUuid }) => poolUuid === pool.uuid) ?? [];
+  const trash =
+    useStorage('trash', pool.system).data?.filter((item) => item.pool === pool.name || item.pool === pool.path) ?? [];
+  const origins = new Set(volumes.map(({ uuid }) => uuid));
+  const orphans =
+    useStorage('snapshots', pool.system).data?.filter(
+      ({ poolUuid, originUuid }) => poolUuid === pool.uuid && !origins.has(originUuid ?? ''),
+    ) ?? [];
   const hasMap = useSystem(pool.system)?.served;
   const allocation = useResource<Allocation>(hasMap ? at(pool.system, 'pools', pool.uuid, 'allocation') : null).data;
   return (
@@ -135,19 +162,28 @@ function Details({ pool }: { pool: Located<Pool> }) {
         </Section>
         {pool.metadataCapacityBytes !== null && (
           <Section title={t.pools.metadata}>
-            <Filled title={t.pools.metadataAbout} whole={pool.metadataCapacityBytes} used={pool.metadataUsedBytes ?? 0} thresholds={pool.metadataThresholds} />
+            <Filled
+              title={t.pools.metadataAbout}
+              whole={pool.metadataCapacityBytes}
+              used={pool.metadataUsedBytes ?? 0}
+              thresholds={pool.metadataThresholds}
+            />
           </Section>
         )}
       </div>
       <Facts>
         <Fact name={t.kind}>{t.held[pool.kind] ?? pool.kind}</Fact>
-        {pool.capacityBytes !== pool.sizeBytes && (
+        {pool.replicas === null && pool.space.capacityBytes !== pool.sizeBytes && (
           <Fact name={t.size}>
             {bytes(pool.sizeBytes)}
-            <p className="hint">{pool.capacityBytes < pool.sizeBytes ? t.pools.limitedByDisk : t.pools.autoExtended}</p>
+            <p className="hint">
+              {pool.space.capacityBytes < pool.sizeBytes ? t.pools.limitedByDisk : t.pools.autoExtended}
+            </p>
           </Fact>
         )}
-        {pool.replicas !== null && <Fact name={t.pools.raw}>{t.cluster.allocatedOf(bytes(pool.usedBytes), bytes(pool.sizeBytes))}</Fact>}
+        {pool.replicas !== null && (
+          <Fact name={t.pools.raw}>{t.cluster.allocatedOf(bytes(pool.usedBytes), bytes(pool.sizeBytes))}</Fact>
+        )}
         {pool.thin && (
           <Fact name={t.pools.promised}>
             {bytes(pool.provisionedBytes)}
@@ -166,6 +202,20 @@ function Details({ pool }: { pool: Located<Pool> }) {
       {volumes.length > 0 && (
         <Section title={t.pools.takers}>
           <Volumes volumes={volumes} isPart />
+        </Section>
+      )}
+      {orphans.length > 0 && (
+        <Section title={t.pools.orphans}>
+          <Volumes volumes={orphans} isSnapshots isPart />
+        </Section>
+      )}
+      {trash.length > 0 && (
+        <Section title={t.pages.trash} about={t.trash.about}>
+          <ul className="lines">
+            {trash.map((item) => (
+              <TrashLine key={item.uuid} item={item} />
+            ))}
+          </ul>
         </Section>
       )}
       {allocation && (

@@ -7,7 +7,7 @@ import { Section } from '../components/page.tsx';
 import { PlanDialog } from '../components/plan-dialog.tsx';
 import { Fact, Facts } from '../components/widgets.tsx';
 import { useMessages } from '../messages/index.ts';
-import { propertiesZh } from '../messages/properties-zh.ts';
+import { translate } from '../server-text.ts';
 import { useSession } from '../session.tsx';
 
 /** The properties of volumes and pools. The server describes them, so nothing here names one. */
@@ -20,7 +20,7 @@ interface Of {
 
 function useDescription(): (definition: PropertyDefinition) => string {
   const { language } = useMessages();
-  return ({ name, description }) => (language === 'zh-CN' && propertiesZh[name]) || description;
+  return ({ name, description }) => translate('properties', name, language) ?? description;
 }
 
 export function PropertiesSection({ name, path }: Of) {
@@ -42,7 +42,10 @@ export function PropertiesSection({ name, path }: Of) {
           </Facts>
         </div>
         {settable.length > 0 && (
-          <Opener label={t.properties.change} dialog={(onClose) => <SetProperties name={name} path={path} current={settable} onClose={onClose} />} />
+          <Opener
+            label={t.properties.change}
+            dialog={(onClose) => <SetProperties name={name} path={path} current={settable} onClose={onClose} />}
+          />
         )}
       </Section>
     )
@@ -53,16 +56,33 @@ export function SetProperties({ name, path, current, onClose }: Of & Closing & {
   const { t } = useMessages();
   const [given, setGiven] = useState<Record<string, string>>({});
   const shown = Object.fromEntries(current.map((each) => [each.name, each.text]));
-  const properties = changedValues(current.map(({ definition }) => definition), shown, given);
+  const properties = changedValues(
+    current.map(({ definition }) => definition),
+    shown,
+    given,
+  );
   return (
-    <PlanDialog title={t.properties.of(name)} action={t.save} wish={properties ? { method: 'PATCH', path, body: { properties } } : null} onClose={onClose}>
-      <PropertyFields of={current.map(({ definition }) => definition)} values={{ ...shown, ...given }} onChange={(property, text) => setGiven({ ...given, [property]: text })} />
+    <PlanDialog
+      title={t.properties.of(name)}
+      action={t.save}
+      wish={properties ? { method: 'PATCH', path, body: { properties } } : null}
+      onClose={onClose}
+    >
+      <PropertyFields
+        of={current.map(({ definition }) => definition)}
+        values={{ ...shown, ...given }}
+        onChange={(property, text) => setGiven({ ...given, [property]: text })}
+      />
     </PlanDialog>
   );
 }
 
 /** The values to send, or undefined if none has changed. An empty field stands for the default. */
-export function changedValues(of: PropertyDefinition[], before: Record<string, string>, given: Record<string, string>): Record<string, string> | undefined {
+export function changedValues(
+  of: PropertyDefinition[],
+  before: Record<string, string>,
+  given: Record<string, string>,
+): Record<string, string> | undefined {
   const changed = of.flatMap(({ name, defaultText }): [string, string][] => {
     const text = given[name]?.trim();
     const wanted = text === '' ? defaultText : text;
@@ -86,14 +106,30 @@ export function PropertyFields({ of, values, onChange }: FieldsProps) {
     .filter(({ role }) => session.may(role))
     .map((definition) => {
       const { name, choices, syntax, defaultText } = definition;
-      const field = { label: describe(definition), value: values[name] ?? defaultText, onChange: (text: string) => onChange(name, text) };
+      const field = {
+        label: describe(definition),
+        value: values[name] ?? defaultText,
+        onChange: (text: string) => onChange(name, text),
+      };
       if (choices.join() === 'false,true') {
-        return <Check key={name} label={field.label} value={field.value === 'true'} onChange={(isOn) => onChange(name, String(isOn))} />;
+        return (
+          <Check
+            key={name}
+            label={field.label}
+            value={field.value === 'true'}
+            onChange={(isOn) => onChange(name, String(isOn))}
+          />
+        );
       }
       return choices.length > 0 ? (
         <Choice key={name} {...field} hint={name} of={choices.map((each): [string, string] => [each, each])} />
       ) : (
-        <TextField key={name} {...field} hint={language === 'en' ? `${name}${t.marks.colon}${syntax}` : name} placeholder={defaultText} />
+        <TextField
+          key={name}
+          {...field}
+          hint={language === 'en' ? `${name}${t.marks.colon}${syntax}` : name}
+          placeholder={defaultText}
+        />
       );
     });
 }

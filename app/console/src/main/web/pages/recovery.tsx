@@ -34,9 +34,19 @@ export function Recovery(props: RecoveryProps) {
   const actions = (
     <>
       {may('administrator') && <Link href={`${pageOf(newest)}/files`}>{t.browser.browse}</Link>}
-      {may('administrator') && newest.originUuid && <Link href={to('volumes', newest.system, newest.originUuid, 'history')}>{t.fileHistory.title}</Link>}
-      <Opener label={t.recovery.getFile} needs="administrator" dialog={(onClose) => <GetFile {...props} onClose={onClose} />} />
-      <Opener label={t.recovery.copy} needs="administrator" dialog={(onClose) => <Copy {...props} onClose={onClose} />} />
+      {may('administrator') && newest.originUuid && (
+        <Link href={to('volumes', newest.system, newest.originUuid, 'history')}>{t.fileHistory.title}</Link>
+      )}
+      <Opener
+        label={t.recovery.getFile}
+        needs="administrator"
+        dialog={(onClose) => <GetFile {...props} onClose={onClose} />}
+      />
+      <Opener
+        label={t.recovery.copy}
+        needs="administrator"
+        dialog={(onClose) => <Copy {...props} onClose={onClose} />}
+      />
     </>
   );
   return (
@@ -56,7 +66,13 @@ function GetFile({ system, snapshots, onClose }: RecoveryProps & Closing) {
   const name = path.slice(path.lastIndexOf('/') + 1);
   const save = async (): Promise<void> => snapshot && download(`${pathOf(snapshot)}/download`, { path }, name);
   return (
-    <Dialog title={t.recovery.getFile} action={t.recovery.download} isReady={snapshot !== undefined && name !== ''} onDo={save} onClose={onClose}>
+    <Dialog
+      title={t.recovery.getFile}
+      action={t.recovery.download}
+      isReady={snapshot !== undefined && name !== ''}
+      onDo={save}
+      onClose={onClose}
+    >
       {field}
       <TextField label={t.recovery.path} hint={t.recovery.pathHint} value={path} onChange={setPath} />
       <p className="hint">{t.recovery.downloadLimits}</p>
@@ -77,12 +93,21 @@ function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
     <PlanDialog
       title={t.recovery.copy}
       action={t.copy}
-      wish={snapshot && pool ? { method: 'POST', path: `${pathOf(snapshot)}/copy`, body: { system: pool.system, pool: pool.uuid } } : null}
+      wish={
+        snapshot && pool
+          ? { method: 'POST', path: `${pathOf(snapshot)}/copy`, body: { system: pool.system, pool: pool.uuid } }
+          : null
+      }
       isLong
       onClose={onClose}
     >
       {field}
-      <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, address(each.system, each.path)])} />
+      <Choice
+        label={t.recovery.target}
+        value={chosen}
+        onChange={setChosen}
+        of={pools.map((each) => [each.uuid, address(each.system, each.path)])}
+      />
       <p className="hint">{t.recovery.otherTargets}</p>
       {snapshot && <Suggested task="copy" system={system.name} name={snapshot.uuid} />}
     </PlanDialog>

@@ -23,17 +23,30 @@ interface Of {
 /** Lists the replicas on a system, or in the pool with this UUID. It shows nothing if there are none. */
 export function Replicas({ system, pool }: { system: string; pool?: string }) {
   const { t, language } = useMessages();
-  const replicas = useResource<Replica[]>(at(system, 'replicas')).data?.filter(({ poolUuid }) => (pool ?? poolUuid) === poolUuid) ?? [];
+  const replicas =
+    useResource<Replica[]>(at(system, 'replicas')).data?.filter(({ poolUuid }) => (pool ?? poolUuid) === poolUuid) ??
+    [];
   const promotion = (replica: Replica) =>
     replica.promoted === null ? (
-      <Opener label={t.replicas.promote} of={replica.from} dialog={(onClose) => <Promote system={system} replica={replica} onClose={onClose} />} />
+      <Opener
+        label={t.replicas.promote}
+        of={replica.from}
+        dialog={(onClose) => <Promote system={system} replica={replica} onClose={onClose} />}
+      />
     ) : (
       <Link href={to('volumes', system, replica.promoted)}>{replica.promoted}</Link>
     );
   const columns: Column<Replica>[] = [
     { key: 'name', title: t.kinds.volume, show: (each) => each.volume, by: (each) => each.volume },
     { key: 'from', title: t.replicas.from, show: (each) => each.from, by: (each) => each.from },
-    { key: 'copies', title: t.replicas.copies, show: (each) => count(each.copies, language), by: (each) => each.copies, isNumber: true, isExtra: true },
+    {
+      key: 'copies',
+      title: t.replicas.copies,
+      show: (each) => count(each.copies, language),
+      by: (each) => each.copies,
+      isNumber: true,
+      isExtra: true,
+    },
     { key: 'upTo', title: t.migration.copiedUpTo, show: (each) => <Time at={each.upTo} />, by: (each) => each.upTo },
     { key: 'promoted', title: t.replicas.promotedAs, show: promotion },
   ];
@@ -53,7 +66,9 @@ function Promote({ system, replica, onClose }: { system: string; replica: Replic
     <PlanDialog
       title={t.changes.of(t.replicas.promote, replica.volume)}
       action={t.replicas.promote}
-      wish={name === '' ? null : { method: 'POST', path: at(system, 'replicas', replica.newest, 'promote'), body: { name } }}
+      wish={
+        name === '' ? null : { method: 'POST', path: at(system, 'replicas', replica.newest, 'promote'), body: { name } }
+      }
       isLong
       onClose={onClose}
     >
@@ -65,7 +80,15 @@ function Promote({ system, replica, onClose }: { system: string; replica: Replic
 
 export function FailBackButton({ volume }: Of) {
   const { t } = useMessages();
-  return volume.promotedFor !== null && <Opener label={t.replicas.failBack} needs="administrator" dialog={(onClose) => <FailBack volume={volume} onClose={onClose} />} />;
+  return (
+    volume.promotedFor !== null && (
+      <Opener
+        label={t.replicas.failBack}
+        needs="administrator"
+        dialog={(onClose) => <FailBack volume={volume} onClose={onClose} />}
+      />
+    )
+  );
 }
 
 function FailBack({ volume, onClose }: Of & Closing) {
@@ -82,13 +105,28 @@ function FailBack({ volume, onClose }: Of & Closing) {
     <PlanDialog
       title={t.changes.of(t.replicas.failBack, volume.name)}
       action={t.replicas.failBack}
-      wish={isComplete ? { method: 'POST', path: `${pathOf(volume)}/failback`, body: { system, pool: pool?.uuid } } : null}
+      wish={
+        isComplete ? { method: 'POST', path: `${pathOf(volume)}/failback`, body: { system, pool: pool?.uuid } } : null
+      }
       isLong
       onClose={onClose}
     >
       <p>{t.replicas.failBackAbout}</p>
-      <Choice label={t.replicas.system} hint={t.replicas.otherSystems} value={system} onChange={setSystem} of={systems.map(({ name, address }) => [name, address])} />
-      {needsPool && <Choice label={t.pool} value={chosenPool} onChange={setChosenPool} of={pools.map(({ uuid, path }) => [uuid, path])} />}
+      <Choice
+        label={t.replicas.system}
+        hint={t.replicas.otherSystems}
+        value={system}
+        onChange={setSystem}
+        of={systems.map(({ name, address }) => [name, address])}
+      />
+      {needsPool && (
+        <Choice
+          label={t.pool}
+          value={chosenPool}
+          onChange={setChosenPool}
+          of={pools.map(({ uuid, path }) => [uuid, path])}
+        />
+      )}
     </PlanDialog>
   );
 }

@@ -17,7 +17,9 @@ const BY_HAND = 'now';
 export function ReportsPage() {
   const { t, language } = useMessages();
   const reports = useResource<Report[]>('/reports');
-  const make = <Opener label={t.reports.create} style="primary" dialog={(onClose) => <MakeReport onClose={onClose} />} />;
+  const make = (
+    <Opener label={t.reports.create} style="primary" dialog={(onClose) => <MakeReport onClose={onClose} />} />
+  );
   const link = (report: Report) => (
     <a href={fileOf(report.id)} target="_blank" rel="noreferrer">
       {t.overview.between(day(report.from, language), day(report.to, language))}
@@ -29,6 +31,13 @@ export function ReportsPage() {
         {(report) => (
           <Line key={report.id} title={link(report)} about={report.title === BY_HAND ? t.reports.byHand : report.title}>
             <Time at={report.createdAt} />
+            <a
+              href={fileOf(report.id)}
+              download={`${report.id}.html`}
+              aria-label={`${t.objects.download}${t.marks.colon}${report.id}`}
+            >
+              {t.objects.download}
+            </a>
           </Line>
         )}
       </Lines>

@@ -28,7 +28,12 @@ export function RetentionSection({ snapshot }: { snapshot: Located<Volume> }) {
   };
   const actions = may('operator') && (
     <>
-      <Opener label={t.keeping.hold} dialog={(onClose) => <Hold name={snapshot.name} onHold={(by) => act('POST', '/holds', { by })} onClose={onClose} />} />
+      <Opener
+        label={t.keeping.hold}
+        dialog={(onClose) => (
+          <Hold name={snapshot.name} onHold={(by) => act('POST', '/holds', { by })} onClose={onClose} />
+        )}
+      />
       <Action label={t.keeping.verify} onDo={() => act('POST', '/verify')} />
     </>
   );
@@ -47,7 +52,15 @@ export function RetentionSection({ snapshot }: { snapshot: Located<Volume> }) {
             ? t.none
             : snapshot.holders.map((by) => (
                 <span key={by} className="tag">
-                  {by} {may('operator') && <Action label={t.keeping.release} of={by} style="plain" onDo={() => act('DELETE', to('holds', by))} />}
+                  {by}{' '}
+                  {may('operator') && (
+                    <Action
+                      label={t.keeping.release}
+                      of={by}
+                      style="plain"
+                      onDo={() => act('DELETE', to('holds', by))}
+                    />
+                  )}
                 </span>
               ))}
         </Fact>
@@ -60,7 +73,13 @@ function Hold({ name, onHold, onClose }: Closing & { name: string; onHold: (by: 
   const { t } = useMessages();
   const [by, setBy] = useState(useSession().session.user);
   return (
-    <Dialog title={t.keeping.holdOf(name)} action={t.keeping.hold} isReady={/^[\w+.-]+$/.test(by)} onClose={onClose} onDo={() => onHold(by)}>
+    <Dialog
+      title={t.keeping.holdOf(name)}
+      action={t.keeping.hold}
+      isReady={/^[\w+.-]+$/.test(by)}
+      onClose={onClose}
+      onDo={() => onHold(by)}
+    >
       <p>{t.keeping.holdAbout}</p>
       <TextField label={t.keeping.by} hint={t.keeping.byHint} value={by} onChange={setBy} />
     </Dialog>

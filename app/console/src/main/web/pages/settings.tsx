@@ -33,11 +33,7 @@ export function SettingsPage({ part = 'users' }: { part?: string | undefined }) 
           </Link>
         ))}
       </nav>
-      {may('administrator') || part === 'configuration' ? (
-        parts[part]?.[1]
-      ) : (
-        <Empty title={t.settings.forAdministrators} />
-      )}
+      {may('administrator') ? parts[part]?.[1] : <Empty title={t.settings.forAdministrators} />}
     </Page>
   );
 }
@@ -46,7 +42,11 @@ function Users() {
   const { t } = useMessages();
   const users = useResource<User[]>('/users');
   return (
-    <Section title={t.settings.users} about={t.settings.usersAbout} actions={<NewUser isFirst={users.data?.length === 0} />}>
+    <Section
+      title={t.settings.users}
+      about={t.settings.usersAbout}
+      actions={<NewUser isFirst={users.data?.length === 0} />}
+    >
       <Lines of={users} empty={<Empty title={t.settings.noUsers} about={t.settings.noUsersNext} />}>
         {(user) => <UserLine key={user.name} user={user} />}
       </Lines>
@@ -58,18 +58,32 @@ function UserLine({ user }: { user: User }) {
   const { t } = useMessages();
   const { session } = useSession();
   const { name, provider, disabled } = user;
-  const remarks = [t.roles[user.role], provider !== null && t.settings.vouched(new URL(provider).host), disabled && t.settings.isDisabled];
-  const shutOutOrLetIn = (): Promise<void> => change('PUT', to('users', name), { disabled: !disabled }).then(() => refresh('/users'));
+  const remarks = [
+    t.roles[user.role],
+    provider !== null && t.settings.vouched(new URL(provider).host),
+    disabled && t.settings.isDisabled,
+  ];
+  const shutOutOrLetIn = (): Promise<void> =>
+    change('PUT', to('users', name), { disabled: !disabled }).then(() => refresh('/users'));
   return (
     <Line title={name} about={remarks.filter(Boolean).join(' · ')}>
       <span>
-        {t.settings.lastSeen}{t.marks.colon}<Time at={user.lastSeenAt} none={t.never} />
+        {t.settings.lastSeen}
+        {t.marks.colon}
+        <Time at={user.lastSeenAt} none={t.never} />
       </span>
-      {provider === null && <Opener label={t.change} of={name} dialog={(onClose) => <UserDialog user={user} onClose={onClose} />} />}
+      {provider === null && (
+        <Opener label={t.change} of={name} dialog={(onClose) => <UserDialog user={user} onClose={onClose} />} />
+      )}
       {name !== session.user && (
         <>
           <Action label={disabled ? t.settings.enable : t.settings.disable} of={name} onDo={shutOutOrLetIn} />
-          <DeleteButton name={name} path={to('users', name)} title={t.settings.deleteUser(name)} loss={t.settings.deleteUserLoss} />
+          <DeleteButton
+            name={name}
+            path={to('users', name)}
+            title={t.settings.deleteUser(name)}
+            loss={t.settings.deleteUserLoss}
+          />
         </>
       )}
     </Line>
@@ -91,7 +105,13 @@ export function DeleteButton({ name, path, title, loss }: { name: string; path: 
 /** @param isFirst whether this is the owner's account, which must be able to manage the other users */
 export function NewUser({ isFirst }: { isFirst: boolean }) {
   const { t } = useMessages();
-  return <Opener label={t.settings.addUser} style="primary" dialog={(onClose) => <UserDialog isFirst={isFirst} onClose={onClose} />} />;
+  return (
+    <Opener
+      label={t.settings.addUser}
+      style="primary"
+      dialog={(onClose) => <UserDialog isFirst={isFirst} onClose={onClose} />}
+    />
+  );
 }
 
 function UserDialog({ user, isFirst, onClose }: Closing & { user?: User; isFirst?: boolean }) {
@@ -129,14 +149,28 @@ function UserDialog({ user, isFirst, onClose }: Closing & { user?: User; isFirst
 
 function RoleField({ value, onChange }: { value: Role; onChange: (role: Role) => void }) {
   const { t } = useMessages();
-  return <Choice label={t.settings.role} hint={t.settings.rolesAbout[value]} value={value} onChange={onChange} of={ROLES.map((role) => [role, t.roles[role]])} />;
+  return (
+    <Choice
+      label={t.settings.role}
+      hint={t.settings.rolesAbout[value]}
+      value={value}
+      onChange={onChange}
+      of={ROLES.map((role) => [role, t.roles[role]])}
+    />
+  );
 }
 
 function Tokens() {
   const { t } = useMessages();
   const tokens = useResource<Token[]>('/tokens');
   const [made, setMade] = useState<Token | null>(null);
-  const make = <Opener label={t.settings.createToken} style="primary" dialog={(onClose) => <MakeToken onClose={onClose} onMade={setMade} />} />;
+  const make = (
+    <Opener
+      label={t.settings.createToken}
+      style="primary"
+      dialog={(onClose) => <MakeToken onClose={onClose} onMade={setMade} />}
+    />
+  );
   return (
     <Section title={t.settings.tokens} about={t.settings.tokensAbout} actions={make}>
       {made?.secret && (
@@ -147,14 +181,23 @@ function Tokens() {
       )}
       <Lines of={tokens} empty={<Empty title={t.settings.noTokens} about={t.settings.noTokensNext} />}>
         {({ id, name, role, scopes, lastUsedAt, expiresAt }) => (
-          <Line key={id} title={name} about={t.roles[role] + (scopes.length > 0 ? ` · ${t.settings.onlyFor(scopes.join(t.marks.list))}` : '')}>
+          <Line
+            key={id}
+            title={name}
+            about={t.roles[role] + (scopes.length > 0 ? ` · ${t.settings.onlyFor(scopes.join(t.marks.list))}` : '')}
+          >
             <span>
               {t.settings.lastUsed} <Time at={lastUsedAt} none={t.never} />
             </span>
             <span>
               {t.settings.expires} <Time at={expiresAt} />
             </span>
-            <DeleteButton name={name} path={to('tokens', id)} title={t.settings.deleteToken(name)} loss={t.settings.deleteTokenLoss} />
+            <DeleteButton
+              name={name}
+              path={to('tokens', id)}
+              title={t.settings.deleteToken(name)}
+              loss={t.settings.deleteTokenLoss}
+            />
           </Line>
         )}
       </Lines>
@@ -186,8 +229,19 @@ function MakeToken({ onClose, onMade }: Closing & { onMade: (token: Token) => vo
     >
       <TextField label={t.name} hint={t.settings.tokenNameHint} value={name} onChange={setName} />
       <RoleField value={role} onChange={setRole} />
-      <TextField label={t.settings.scopes} hint={mayAll ? t.settings.scopesNot : t.settings.scopesHint} disabled={mayAll} value={mayAll ? '' : paths} onChange={setPaths} />
-      <Choice label={t.settings.expires} value={days} onChange={setDays} of={DAYS.map((each) => [each, t.days(each)])} />
+      <TextField
+        label={t.settings.scopes}
+        hint={mayAll ? t.settings.scopesNot : t.settings.scopesHint}
+        disabled={mayAll}
+        value={mayAll ? '' : paths}
+        onChange={setPaths}
+      />
+      <Choice
+        label={t.settings.expires}
+        value={days}
+        onChange={setDays}
+        of={DAYS.map((each) => [each, t.days(each)])}
+      />
     </Dialog>
   );
 }

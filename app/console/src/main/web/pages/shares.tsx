@@ -23,15 +23,30 @@ interface Acting extends Closing {
 export function Shares({ volume }: { volume: Located<Volume> }) {
   const { t } = useMessages();
   const path = pathOf(volume);
-  const properties = useResource<Property[]>(`${path}/properties`).data?.filter(({ name }) => PROPERTIES.has(name)) ?? [];
+  const properties =
+    useResource<Property[]>(`${path}/properties`).data?.filter(({ name }) => PROPERTIES.has(name)) ?? [];
   const list = useResource<Schemas['ShareList']>(`${path}/shares`);
   const actions = (
     <>
-      {volume.mountState === 'unmounted' && <Opener label={t.shares.mount} needs="administrator" dialog={(onClose) => <Mount volume={volume} onClose={onClose} />} />}
-      {volume.mountPoints.includes(mountPointOf(volume)) && (
-        <Opener label={t.shares.unmount} needs="administrator" dialog={(onClose) => <Unmount volume={volume} onClose={onClose} />} />
+      {volume.mountState === 'unmounted' && (
+        <Opener
+          label={t.shares.mount}
+          needs="administrator"
+          dialog={(onClose) => <Mount volume={volume} onClose={onClose} />}
+        />
       )}
-      <Opener label={t.shares.share} needs="administrator" dialog={(onClose) => <SetProperties name={volume.name} path={path} current={properties} onClose={onClose} />} />
+      {volume.mountPoints.includes(mountPointOf(volume)) && (
+        <Opener
+          label={t.shares.unmount}
+          needs="administrator"
+          dialog={(onClose) => <Unmount volume={volume} onClose={onClose} />}
+        />
+      )}
+      <Opener
+        label={t.shares.share}
+        needs="administrator"
+        dialog={(onClose) => <SetProperties name={volume.name} path={path} current={properties} onClose={onClose} />}
+      />
     </>
   );
   return (
@@ -39,7 +54,11 @@ export function Shares({ volume }: { volume: Located<Volume> }) {
       <Section title={t.shares.title} about={t.shares.about} actions={actions}>
         <Lines of={{ ...list, data: list.data?.shares }} empty={<Empty title={t.shares.none} />}>
           {(each) => (
-            <Line key={each.kind} title={t.shares.kinds[each.kind]} about={[each.location, each.clients].filter(Boolean).join(' · ')}>
+            <Line
+              key={each.kind}
+              title={t.shares.kinds[each.kind]}
+              about={[each.location, each.clients].filter(Boolean).join(' · ')}
+            >
               <span>{each.problem ?? t.shares.working}</span>
             </Line>
           )}
@@ -85,7 +104,12 @@ function Mount({ volume, onClose }: Acting) {
 function Unmount({ volume, onClose }: Acting) {
   const { t } = useMessages();
   return (
-    <Dialog title={t.changes.of(t.shares.unmount, volume.name)} action={t.shares.unmount} onClose={onClose} onDo={() => send(volume, 'unmount')}>
+    <Dialog
+      title={t.changes.of(t.shares.unmount, volume.name)}
+      action={t.shares.unmount}
+      onClose={onClose}
+      onDo={() => send(volume, 'unmount')}
+    >
       <p>{t.shares.unmountAbout}</p>
     </Dialog>
   );

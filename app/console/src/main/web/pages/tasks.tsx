@@ -35,7 +35,11 @@ export function TaskLine({ task }: { task: Task }) {
   const actorLabel = useActorLabel();
   return (
     <li>
-      {hasDamage(task) ? <State tone="critical">{t.backups.damaged}</State> : <State tone={STATES[task.state]}>{t.tasks.states[task.state]}</State>}
+      {hasDamage(task) ? (
+        <State tone="critical">{t.backups.damaged}</State>
+      ) : (
+        <State tone={STATES[task.state]}>{t.tasks.states[task.state]}</State>
+      )}
       <div>
         <strong>{titleOf(task, t)}</strong>
         <TaskProgress task={task} />

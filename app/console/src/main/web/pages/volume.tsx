@@ -17,7 +17,18 @@ import { at, driveOf, find, pageOf, pathOf, useAddress, useStorage, useSystem, w
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { VolumeBackups } from './backups.tsx';
-import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
+import {
+  Clone,
+  Delete,
+  GrowVolume,
+  Rename,
+  RollBack,
+  SetTags,
+  Simple,
+  TakeSnapshot,
+  canGrow,
+  canSnapshot,
+} from './changes.tsx';
 import { SpaceExplanation, canExplain } from './explanation.tsx';
 import { FileSystemSection } from './file-system.tsx';
 import { Grants } from './grants.tsx';
@@ -53,7 +64,9 @@ export function VolumePage({ system, id, what }: { system: string; id: string; w
       about={volume && <Status of={volume} />}
       actions={volume && <Actions volume={volume} all={all} />}
     >
-      <Loaded of={lists[what]}>{() => (volume ? <Details volume={volume} all={all} /> : <Empty title={t.gone} />)}</Loaded>
+      <Loaded of={lists[what]}>
+        {() => (volume ? <Details volume={volume} all={all} /> : <Empty title={t.gone} />)}
+      </Loaded>
     </Page>
   );
 }
@@ -62,24 +75,44 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
   const { t } = useMessages();
   const { isSnapshot, isUnlocked, capabilities } = volume;
   const target = isSnapshot ? all.find((each) => each.uuid === volume.originUuid && !each.isSnapshot) : volume;
-  const snapshots = (isSnapshot ? [volume] : relatives(all, volume)).filter((each) => each.capabilities.includes('roll-back'));
+  const snapshots = (isSnapshot ? [volume] : relatives(all, volume)).filter((each) =>
+    each.capabilities.includes('roll-back'),
+  );
   // The key closes an open Lock when another user locks: it would turn into Unlock.
   const simple = (verb: string, action: string) => (
-    <Opener key={verb} label={action} dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />} />
+    <Opener
+      key={verb}
+      label={action}
+      dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />}
+    />
   );
   return (
     <>
       {!isSnapshot && canSnapshot(volume) && (
         <>
-          <Opener label={t.snapshots.take} style="primary" dialog={(onClose) => <TakeSnapshot choices={[volume]} onClose={onClose} />} />
-          <Opener label={t.policies.schedule} dialog={(onClose) => <CreatePolicy volume={volume} onClose={onClose} />} />
+          <Opener
+            label={t.snapshots.take}
+            style="primary"
+            dialog={(onClose) => <TakeSnapshot choices={[volume]} onClose={onClose} />}
+          />
+          <Opener
+            label={t.policies.schedule}
+            dialog={(onClose) => <CreatePolicy volume={volume} onClose={onClose} />}
+          />
         </>
       )}
       {target && snapshots.length > 0 && (
-        <Opener label={t.changes.rollBack} dialog={(onClose) => <RollBack volume={target} snapshots={snapshots} onClose={onClose} />} />
+        <Opener
+          label={t.changes.rollBack}
+          dialog={(onClose) => <RollBack volume={target} snapshots={snapshots} onClose={onClose} />}
+        />
       )}
-      {capabilities.includes('clone') && <Opener label={t.changes.clone} dialog={(onClose) => <Clone volume={volume} onClose={onClose} />} />}
-      {canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
+      {capabilities.includes('clone') && (
+        <Opener label={t.changes.clone} dialog={(onClose) => <Clone volume={volume} onClose={onClose} />} />
+      )}
+      {canGrow(volume) && (
+        <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />
+      )}
       {capabilities.includes('trim') && simple('trim', t.actions.trim)}
       {[...new Set(volume.attachedBy)].map((client) => {
         const action = t.volumes.forceDetach + t.marks.aside(client);
@@ -87,15 +120,27 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
           <Opener
             key={client}
             label={action}
-            dialog={(onClose) => <Simple volume={volume} verb="detach" query={{ client }} action={action} onClose={onClose} />}
+            dialog={(onClose) => (
+              <Simple volume={volume} verb="detach" query={{ client }} action={action} onClose={onClose} />
+            )}
           />
         );
       })}
       {[...new Set(volume.blocked)].map((client) => {
         const action = t.volumes.unblock + t.marks.aside(client);
-        return <Opener key={client} label={action} dialog={(onClose) => <Simple volume={volume} verb="unblock" query={{ client }} action={action} onClose={onClose} />} />;
+        return (
+          <Opener
+            key={client}
+            label={action}
+            dialog={(onClose) => (
+              <Simple volume={volume} verb="unblock" query={{ client }} action={action} onClose={onClose} />
+            )}
+          />
+        );
       })}
-      {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
+      {!isSnapshot &&
+        isUnlocked !== null &&
+        (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
       {!isSnapshot && <MoveButton volume={volume} />}
       {!isSnapshot && <FailBackButton volume={volume} />}
       <Opener label={t.changes.rename} dialog={(onClose) => <Rename volume={volume} onClose={onClose} />} />
@@ -111,7 +156,9 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
   const { t } = useMessages();
   const system = useSystem(volume.system);
   const family = lineage(all, volume.uuid);
-  const snapshots = volume.isSnapshot ? [volume] : relatives(all, volume).filter(({ originUuid }) => originUuid === volume.uuid);
+  const snapshots = volume.isSnapshot
+    ? [volume]
+    : relatives(all, volume).filter(({ originUuid }) => originUuid === volume.uuid);
   return (
     <>
       <AlertsOf system={volume.system} subject={volume.uuid} />
@@ -148,7 +195,12 @@ function Space({ volume, others }: Of & { others: number }) {
     <Section title={t.volumes.space}>
       {fill && <Filled title={t.targets['snapshot-store'] ?? ''} {...fill} thresholds={volume.thresholds} />}
       <p className="figure">
-        {bytes(usedBytes)} <span>{reservedBytes > 0 ? t.space.usedAndReserved(bytes(reservedBytes), bytes(volume.sizeBytes)) : t.space.usedOf(bytes(volume.sizeBytes))}</span>
+        {bytes(usedBytes)}{' '}
+        <span>
+          {reservedBytes > 0
+            ? t.space.usedAndReserved(bytes(reservedBytes), bytes(volume.sizeBytes))
+            : t.space.usedOf(bytes(volume.sizeBytes))}
+        </span>
       </p>
       {exclusiveBytes !== null && sharedBytes !== null && sharedBytes > 0 && (
         <Bar
@@ -161,7 +213,11 @@ function Space({ volume, others }: Of & { others: number }) {
         />
       )}
       {!volume.isSnapshot && volume.countedAt !== null && snapshotsBytes !== 0 && (
-        <p>{snapshotsBytes === null ? t.volumes.snapshotSpaceUnknown : t.volumes.snapshotsWouldFree(bytes(snapshotsBytes))}</p>
+        <p>
+          {snapshotsBytes === null
+            ? t.volumes.snapshotSpaceUnknown
+            : t.volumes.snapshotsWouldFree(bytes(snapshotsBytes))}
+        </p>
       )}
       {/* A write or a new snapshot changes the exclusive space. */}
       <ExclusiveSpaceStatus key={`${usedBytes} ${others}`} volumes={[volume]}>
@@ -171,12 +227,22 @@ function Space({ volume, others }: Of & { others: number }) {
   );
 }
 
-function Member({ descent: { volume, children }, current }: { descent: LineageNode<Located<Volume>>; current: string }) {
+function Member({
+  descent: { volume, children },
+  current,
+}: {
+  descent: LineageNode<Located<Volume>>;
+  current: string;
+}) {
   const { t, language } = useMessages();
   const role = volume.isSnapshot ? 'snapshot' : volume.origin === null ? 'volume' : 'clone';
   return (
     <li>
-      <Link href={pageOf(volume)} className={`member ${role}`} aria-current={volume.uuid === current ? 'true' : undefined}>
+      <Link
+        href={pageOf(volume)}
+        className={`member ${role}`}
+        aria-current={volume.uuid === current ? 'true' : undefined}
+      >
         <strong>{volume.name}</strong>
         <span>{t.kinds[role]}</span>
         <span>{t.space.used(bytes(volume.space.usedBytes))}</span>
@@ -196,7 +262,9 @@ function Member({ descent: { volume, children }, current }: { descent: LineageNo
 function Access({ volume, system }: Of & { system: System }) {
   const { t } = useMessages();
   const of = { system: system.name, name: volume.uuid };
-  const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.storedName);
+  const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(
+    ({ name }) => name === volume.storedName,
+  );
   const needsKey = volume.isEncrypted && volume.isUnlocked === null;
   const endpoint = served?.tcpUri?.startsWith('nbd:') ? served.tcpUri : volume.address;
   return (
@@ -211,7 +279,9 @@ function Access({ volume, system }: Of & { system: System }) {
           </Fact>
         )}
         <Suggested label={t.volumes.mount} task="mount" {...of} />
-        {volume.isEncrypted && !volume.isSnapshot && <Suggested label={t.volumes.changeKey} task="change-key" {...of} />}
+        {volume.isEncrypted && !volume.isSnapshot && (
+          <Suggested label={t.volumes.changeKey} task="change-key" {...of} />
+        )}
         {served && <Fact name={t.volumes.clients}>{served.clients.join(t.marks.list) || t.none}</Fact>}
       </Facts>
       {served && <LiveIo path={at(system.name, 'exports', served.name)} onWritten={reload} />}
@@ -235,10 +305,14 @@ function About({ volume }: Of) {
         <Fact name={t.kind}>{t.held[kindOf(volume)] ?? volume.kind}</Fact>
         {volume.fileSystem && (
           <Fact name={t.volumes.fileSystem}>
-            {[volume.isUnlocked !== false && volume.fileSystem, volume.mountPoint, encryption].filter(Boolean).join(' · ')}
+            {[volume.isUnlocked !== false && volume.fileSystem, volume.mountPoint, encryption]
+              .filter(Boolean)
+              .join(' · ')}
           </Fact>
         )}
-        {volume.attachedBy.length > 0 && <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(t.marks.list)}</Fact>}
+        {volume.attachedBy.length > 0 && (
+          <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(t.marks.list)}</Fact>
+        )}
         {volume.blocked.length > 0 && <Fact name={t.volumes.blocked}>{volume.blocked.join(t.marks.list)}</Fact>}
         {volume.isEncrypted && <Fact name={t.volumes.encryption}>LUKS</Fact>}
         <Fact name={t.created}>

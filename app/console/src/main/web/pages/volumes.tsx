@@ -56,7 +56,11 @@ export function NewSnapshot() {
   const choices = useStorage('volumes').data?.filter(canSnapshot) ?? [];
   return (
     choices.length > 0 && (
-      <Opener label={t.snapshots.take} style="primary" dialog={(onClose) => <TakeSnapshot choices={choices} onClose={onClose} />} />
+      <Opener
+        label={t.snapshots.take}
+        style="primary"
+        dialog={(onClose) => <TakeSnapshot choices={choices} onClose={onClose} />}
+      />
     )
   );
 }
@@ -76,7 +80,8 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   // Narrow screens hide the origin column, which distinguishes snapshots with the same name.
-  const nameOf = ({ name, path }: Volume): string => (counts.get(name) === 1 ? name : path.slice(path.lastIndexOf('/') + 1));
+  const nameOf = ({ name, path }: Volume): string =>
+    counts.get(name) === 1 ? name : path.slice(path.lastIndexOf('/') + 1);
   const size = (key: string, title: string, field: keyof Volume['space']): Column<Located<Volume>> => ({
     key,
     title,
@@ -91,13 +96,32 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     {
       key: 'name',
       title: t.name,
-      show: (each) => (kindOf(each) === each.kind ? nameOf(each) : nameOf(each) + t.marks.aside(t.held[kindOf(each)] ?? kindOf(each))),
+      show: (each) =>
+        kindOf(each) === each.kind ? nameOf(each) : nameOf(each) + t.marks.aside(t.held[kindOf(each)] ?? kindOf(each)),
       by: (each) => each.name,
     },
-    isSnapshots && { key: 'origin', title: t.origin, show: (each) => each.origin ?? '–', by: (each) => each.origin ?? '', isExtra: true },
+    isSnapshots && {
+      key: 'origin',
+      title: t.origin,
+      show: (each) => each.origin ?? '–',
+      by: (each) => each.origin ?? '',
+      isExtra: true,
+    },
     !isPart && { key: 'pool', title: t.pool, show: whereOf, by: whereOf, isExtra: true },
-    isSnapshots && { key: 'created', title: t.created, show: (each) => <Time at={each.createdAt} />, by: (each) => each.createdAt ?? '', isExtra: true },
-    volumes.some((each) => each.policy) && { key: 'policy', title: t.keeping.policy, show: (each) => each.policy, by: (each) => each.policy ?? '', isExtra: true },
+    isSnapshots && {
+      key: 'created',
+      title: t.created,
+      show: (each) => <Time at={each.createdAt} />,
+      by: (each) => each.createdAt ?? '',
+      isExtra: true,
+    },
+    volumes.some((each) => each.policy) && {
+      key: 'policy',
+      title: t.keeping.policy,
+      show: (each) => each.policy,
+      by: (each) => each.policy ?? '',
+      isExtra: true,
+    },
     !isSnapshots && {
       key: 'backup',
       title: t.volumes.lastBackup,
@@ -108,7 +132,9 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     volumes.some((each) => each.mountPoint) && {
       key: 'mount',
       title: t.mounts.mountedOn,
-      show: ({ mountPoint, mountState }) => mountPoint && (mountState === 'read-write' ? mountPoint : mountPoint + t.marks.aside(t.mounts.states[mountState])),
+      show: ({ mountPoint, mountState }) =>
+        mountPoint &&
+        (mountState === 'read-write' ? mountPoint : mountPoint + t.marks.aside(t.mounts.states[mountState])),
       by: (each) => each.mountPoint ?? '',
       isExtra: true,
     },
@@ -121,7 +147,14 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
       },
       isExtra: true,
     },
-    { key: 'size', title: t.size, show: (each) => bytes(each.sizeBytes), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
+    {
+      key: 'size',
+      title: t.size,
+      show: (each) => bytes(each.sizeBytes),
+      by: (each) => each.sizeBytes,
+      isNumber: true,
+      isExtra: true,
+    },
     size('used', t.used, 'usedBytes'),
     volumes.some((each) => each.space.reservedBytes > 0) && size('reserved', t.reserved, 'reservedBytes'),
     !isSnapshots && size('snapshotSpace', t.volumes.snapshotSpace, 'snapshotsBytes'),
@@ -148,7 +181,9 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
 /** Returns the usage of a volume's snapshot store or mounted file system. */
 export function fillOf(volume: Volume): { used: number; whole: number } | null {
   const [used, whole] =
-    volume.storeSizeBytes === null ? [volume.fileSystemUsedBytes, volume.fileSystemSizeBytes] : [volume.usedBytes, volume.storeSizeBytes];
+    volume.storeSizeBytes === null
+      ? [volume.fileSystemUsedBytes, volume.fileSystemSizeBytes]
+      : [volume.space.usedBytes, volume.storeSizeBytes];
   return used === null || whole === null ? null : { used, whole };
 }
 
@@ -158,6 +193,11 @@ function textOf({ system, path, origin, policy, tags }: Located<Volume>): string
 
 /** The kind to display: a volume that cannot be relied on must not look like any other. */
 export function kindOf(volume: Volume): string {
-  const marks = { incomplete: volume.isIncompleteCopy, damaged: volume.isDamaged, diverged: volume.isDivergedCopy, 'crash-consistent': volume.isCrashConsistent };
+  const marks = {
+    incomplete: volume.isIncompleteCopy,
+    damaged: volume.isDamaged,
+    diverged: volume.isDivergedCopy,
+    'crash-consistent': volume.isCrashConsistent,
+  };
   return Object.entries(marks).find(([, applies]) => applies)?.[0] ?? volume.kind;
 }

@@ -20,11 +20,14 @@ beforeAll(async () => {
 });
 
 test('the page tells of a stopped datanode, and its button begins and ends maintenance', async ({ browser }) => {
-  await expect.poll(async () => (await api<System[]>('GET', '/systems')).find((each) => each.name === name)?.volumes).toBe(1);
+  await expect
+    .poll(async () => (await api<System[]>('GET', '/systems')).find((each) => each.name === name)?.volumes)
+    .toBe(1);
   const visit = await Visit.signedIn(browser, 'administrator');
   const { page } = visit;
   const node = page.getByRole('listitem', { name: 'datanode-3' });
-  const mode = async (): Promise<unknown> => (await api<Cluster>('GET', `/systems/${name}/cluster`)).nodes.find((each) => each.name === 'datanode-3')?.mode;
+  const mode = async (): Promise<unknown> =>
+    (await api<Cluster>('GET', `/systems/${name}/cluster`)).nodes.find((each) => each.name === 'datanode-3')?.mode;
 
   await page.getByRole('link', { name: `Cluster: ${name}` }).click();
   await page.getByText(`A cluster node is down: datanode-3 on ${name}`).first().waitFor();
@@ -58,7 +61,9 @@ test('datanodes stand in their zones, and what is being healed is listed', async
   // A real copy is over too soon to be looked at, so one is put into the real answer.
   const real = await api<Cluster>('GET', `/systems/${name}/cluster`);
   const copies = [{ pid: 7, target: 'datanode-2', purpose: 'repair', copiedBytes: 1024, remainingBytes: 3072 }];
-  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, healing: { ...real.healing, degraded: 987, copies } } }));
+  await page.route(`**/api/v1/systems/${name}/cluster`, (route) =>
+    route.fulfill({ json: { ...real, healing: { ...real.healing, degraded: 987, copies } } }),
+  );
 
   await visit.go(`/clusters/${name}`);
   for (const number of ['1', '2', '3']) {
@@ -68,7 +73,9 @@ test('datanodes stand in their zones, and what is being healed is listed', async
   }
   const healing = page.getByRole('region', { name: 'Data health' });
   expect(await healing.textContent()).toContain('Degraded987');
-  expect(await healing.getByRole('progressbar', { name: 'Extent 7 to datanode-2, 3 KiB to go' }).getAttribute('value')).toBe('1024');
+  expect(
+    await healing.getByRole('progressbar', { name: 'Extent 7 to datanode-2, 3 KiB to go' }).getAttribute('value'),
+  ).toBe('1024');
   await visit.end();
 });
 
@@ -77,7 +84,12 @@ test('a performance tier shows its space, its disks and the share of each volume
   const { page } = visit;
   const cluster = await api<Cluster>('GET', `/systems/${name}/cluster`);
   const report = await api<TierReport>('GET', `/systems/${name}/cluster/tiers`);
-  const performanceTier = { validBytes: 8 << 20, thinUsedBytes: 3 << 20, thickUsedBytes: 1 << 20, thickReservedBytes: 2 << 20 };
+  const performanceTier = {
+    validBytes: 8 << 20,
+    thinUsedBytes: 3 << 20,
+    thickUsedBytes: 1 << 20,
+    thickReservedBytes: 2 << 20,
+  };
   for (const node of [...cluster.nodes, ...report.datanodes].filter((each) => each.name === 'datanode-1')) {
     Object.assign(node, { performanceTier, throttled: true });
     node.disks.push({ name: 'ssd', performance: true, capacityBytes: 8 << 20, usedBytes: 4 << 20, failure: null });
@@ -90,7 +102,9 @@ test('a performance tier shows its space, its disks and the share of each volume
   const tier = page.getByRole('region', { name: 'Performance tier' }).first();
   expect(await tier.getByRole('row', { name: 'datanode-1' }).textContent()).toMatch(/8 MiB.*3 MiB.*1 MiB.*2 MiB/);
   expect(await tier.getByRole('row', { name: 'db' }).textContent()).toMatch(/3 MiB.*25/);
-  expect(await page.getByRole('listitem', { name: 'datanode-1' }).textContent()).toMatch(/Throttled.*Capacity tier.*ssd.*Performance tier/);
+  expect(await page.getByRole('listitem', { name: 'datanode-1' }).textContent()).toMatch(
+    /Throttled.*Capacity tier.*ssd.*Performance tier/,
+  );
   expect(await visit.barriers()).toEqual([]);
   await visit.end();
 });
@@ -101,14 +115,52 @@ test('the page is as bad as its worst alert, also when the masters see nothing w
   const real = await api<Cluster>('GET', `/systems/${name}/cluster`);
   const space = { ...real.space, allocatedBytes: real.space.validBytes };
   const nodes = real.nodes.map((node) => ({ ...node, state: 'up', space: node.space && space }));
-  const alert = { state: 'firing' as const, status: 'warning' as const, system: name, subject: null, detail: '', remedies: [], silencedBy: null, value: 1, labels: {} };
+  const alert = {
+    state: 'firing' as const,
+    status: 'warning' as const,
+    system: name,
+    subject: null,
+    detail: '',
+    remedies: [],
+    silencedBy: null,
+    value: 1,
+    labels: {},
+  };
   const problem = { code: 'unknown', arguments: {}, detail: '', remedies: [] };
   const since = new Date().toISOString();
   const alerts = [
-    { ...alert, since, id: '1', rule: 'PoolDataFull', severity: 'critical', object: 'pool', problem: { ...problem, title: 'The pool is full' } },
-    { ...alert, since, id: '2', rule: 'DiskFailed', severity: 'warning', object: 'datanode-1/disk-1', problem: { ...problem, title: 'A disk has failed' } },
+    {
+      ...alert,
+      since,
+      id: '1',
+      rule: 'PoolDataFull',
+      severity: 'critical',
+      object: 'pool',
+      problem: { ...problem, title: 'The pool is full' },
+    },
+    {
+      ...alert,
+      since,
+      id: '2',
+      rule: 'DiskFailed',
+      severity: 'warning',
+      object: 'datanode-1/disk-1',
+      problem: { ...problem, title: 'A disk has failed' },
+    },
   ];
-  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, problems: [], health: 'ok', stale: false, poolSpace: { ...real.poolSpace, freeBytes: 0, fullRatio: 1 }, space, nodes } }));
+  await page.route(`**/api/v1/systems/${name}/cluster`, (route) =>
+    route.fulfill({
+      json: {
+        ...real,
+        problems: [],
+        health: 'ok',
+        stale: false,
+        poolSpace: { ...real.poolSpace, freeBytes: 0, fullRatio: 1 },
+        space,
+        nodes,
+      },
+    }),
+  );
   await page.route('**/api/v1/alerts', (route) => route.fulfill({ json: alerts }));
 
   // Loaded anew, since the console keeps the alerts that it has read.
@@ -129,7 +181,10 @@ test('a volume says what it costs, and its dialog what deleting it would free', 
 
   await visit.go('/volumes');
   await page.getByRole('link', { name: /db$/ }).click();
-  await page.getByRole('region', { name: 'Space', exact: true }).getByText('0 B used and 1 GiB reserved · size 1 GiB').waitFor();
+  await page
+    .getByRole('region', { name: 'Space', exact: true })
+    .getByText('0 B used and 1 GiB reserved · size 1 GiB')
+    .waitFor();
   await page.getByText('Deleting it permanently would free 1 GiB').waitFor();
   await page.getByRole('region', { name: 'Raw space usage' }).getByText('3 GiB over all replicas').waitFor();
   await page.getByRole('button', { name: 'Delete', exact: true }).click();
@@ -174,7 +229,11 @@ test('the list of pools, the pool and the cluster say alike how full it is', asy
   await expect
     .poll(async () => {
       const [pool] = await api<Pool[]>('GET', `/systems/${name}/pools`);
-      const shown = [await read('/pools', row), await read(`/pools/${name}/pool`, figure), await read(`/clusters/${name}`, figure)];
+      const shown = [
+        await read('/pools', row),
+        await read(`/pools/${name}/pool`, figure),
+        await read(`/clusters/${name}`, figure),
+      ];
       return shown.filter((each) => each !== percent(pool?.space.fullRatio ?? NaN, 1));
     })
     .toEqual([]);
@@ -223,7 +282,10 @@ test('an administrator manages buckets, files and access keys', async ({ browser
   await page.getByRole('button', { name: 'Next page' }).click();
   await page.getByText('200', { exact: true }).waitFor();
   await page.getByRole('link', { name: 'example.org/' }).click();
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name: 'Download: notes 1.txt' }).click()]);
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('link', { name: 'Download: notes 1.txt' }).click(),
+  ]);
   expect(download.suggestedFilename()).toBe('notes 1.txt');
   expect(await readFile(await download.path(), 'utf8')).toBe('hi');
   if (pictures) {

@@ -3,7 +3,6 @@ package io.lumeo.cli;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.TypeConversionException;
 
 /// A size argument: `10G`, `10GB`, `10Gi`, `10GiB`, `1.5T`, `65536`, or `4096s` for 512-byte
 /// sectors. All units are powers of 1024.
@@ -35,11 +34,18 @@ public record ByteSize(long bytes) {
 
     @Override
     public ByteSize convert(String text) {
-      try {
-        return new ByteSize(UnitFormat.parseSizeArgument(text));
-      } catch (IllegalArgumentException e) {
-        throw new TypeConversionException(String.valueOf(e.getMessage()));
-      }
+      return DurationConverter.convert(text, ByteSize::parse);
+    }
+  }
+
+  /// The picocli converter for bytes per second: `100M` or `100 MiB/s`.
+  public static final class RateConverter implements ITypeConverter<ByteSize> {
+    /// Called by picocli.
+    public RateConverter() {}
+
+    @Override
+    public ByteSize convert(String text) {
+      return new ByteSize(DurationConverter.convert(text, UnitFormat::parseRate));
     }
   }
 }

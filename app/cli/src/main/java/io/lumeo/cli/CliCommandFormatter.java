@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 /// A remedy may carry more options than its command accepts, so that callers need not know the
 /// command: the formatter drops them, or turns them into arguments.
 public final class CliCommandFormatter implements RemedyCommandFormatter {
-  /// An argument with its option, if it has one, and its placeholder, if it is required.
+  /// An argument with its option or property, if any, and its placeholder, if it is required.
   private static final Pattern ARGUMENT =
-      Pattern.compile("((?: --?[\\w-]+)? )\\{(\\w+)(?:\\|([A-Z=]+))?}");
+      Pattern.compile("((?: --?[\\w-]+)? | [\\w-]+=)\\{(\\w+)(?:\\|([A-Z=]+))?}");
 
   /// The options that name a system. A command takes only one of them.
   private static final Set<String> SYSTEM_OPTIONS =

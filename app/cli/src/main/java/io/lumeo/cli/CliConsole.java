@@ -11,6 +11,9 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +91,23 @@ public record CliConsole(
     if (!confirm(loss + ". Continue?")) {
       throw new ConfirmationDeclinedException();
     }
+  }
+
+  /// Asks twice for a password, without showing it; empty if the process has no terminal.
+  ///
+  /// @throws StorageException.InvalidArgument if the answers differ or are blank
+  public Optional<String> askPassword(String prompt) throws StorageException {
+    if (!interactive() || !isTerminal()) {
+      return Optional.empty();
+    }
+    var console = Objects.requireNonNull(System.console());
+    var first = console.readPassword("%s: ", prompt);
+    if (first == null
+        || String.valueOf(first).isBlank()
+        || !Arrays.equals(first, console.readPassword("The same again: "))) {
+      throw new StorageException.InvalidArgument("the passwords are empty or differ");
+    }
+    return Optional.of(String.valueOf(first));
   }
 
   /// Prints an error or a warning on one line, with URL credentials masked.

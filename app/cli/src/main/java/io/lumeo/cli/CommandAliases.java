@@ -4,15 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Rewrites the spellings of earlier releases, and commands that users commonly guess, to the
-/// current commands. Help, completion and the manual show only the current ones.
+/// Rewrites commands that users commonly guess to the real ones. Help and completion show only the
+/// latter.
 final class CommandAliases {
   /// The aliases, as `TYPED = REPLACEMENT`. They apply in order, each to the result of the ones
   /// before it.
   ///
   /// - `a|b` matches either word. In the replacement, `.` keeps the typed word.
-  /// - A row with a typed option applies only if that option is present, and replaces it. `{}`
-  ///   stands for its value.
+  /// - A row with a typed option applies only if that option is present, and replaces it.
   /// - Any other row adds the options of its replacement, unless they are present.
   /// - A replacement without command words keeps the typed ones.
   private static final String TABLE =
@@ -54,29 +53,10 @@ final class CommandAliases {
       backup snapshots                   = backup list
       backup check                       = backup verify
 
-      # Release 0.2.0
-      --host {}                          = --system {}
-      host                               = system
+      # Systemd units that were installed by hand may still run these.
       serve                              = up --config
       agent                              = up --config --agent-only
-      clone                              = volume clone
-      trim                               = volume trim --schedule
-      volume copy                        = snapshot copy
-      snapshot changes                   = snapshot diff --blocks --full
-      snapshot compare                   = snapshot verify --copies
-      snapshot restore --in-place        = snapshot rollback --as-restore
-      backup repository add              = backup init --named
-      retention                          = policy
-      grow set --threshold {}            = --auto-extend-at {}
-      grow set --step {}                 = --auto-extend-step {}
-      grow set --maximum {}              = --auto-extend-max {}
-      grow set                           = volume set --auto-extend
-      grow remove                        = volume set --no-auto-extend
-      grow                               = auto-extend
-      pool set --auto-extend-by {}       = --auto-extend-step {}%
       """;
-
-  private static final String VALUE = "{}";
 
   private CommandAliases() {}
 
@@ -126,24 +106,12 @@ final class CommandAliases {
 
   /// Replaces an option, and returns whether it was present.
   private static boolean replaceOption(List<String> from, List<String> to, List<String> arguments) {
-    boolean hasValue = from.contains(VALUE);
     for (int i = 0; i < arguments.size(); i++) {
-      var typed = arguments.get(i).split("=", hasValue ? 2 : 1);
-      if (!matches(from.getFirst(), typed[0])) {
-        continue;
-      }
-      arguments.remove(i);
-      if (!hasValue) {
+      if (matches(from.getFirst(), arguments.get(i))) {
+        arguments.remove(i);
         arguments.addAll(i, to);
-      } else if (typed.length == 2) {
-        arguments.add(i, to.getFirst() + "=" + to.getLast().replace(VALUE, typed[1]));
-      } else {
-        if (i < arguments.size()) {
-          arguments.set(i, to.getLast().replace(VALUE, arguments.get(i)));
-        }
-        arguments.add(i, to.getFirst());
+        return true;
       }
-      return true;
     }
     return false;
   }
@@ -178,7 +146,7 @@ final class CommandAliases {
               "'lumeo snapshot restore' restores files or a volume from a snapshot, 'lumeo"
                   + " snapshot rollback' reverts a volume, 'lumeo trash restore' undoes a"
                   + " deletion, 'lumeo backup restore' restores from a backup";
-          case "extend", "expand" ->
+          case "extend", "expand", "grow" ->
               "'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool";
           case "move", "migrate", "volume move" ->
               "'lumeo migration start' moves a volume to another pool";

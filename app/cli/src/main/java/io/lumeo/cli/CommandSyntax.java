@@ -71,12 +71,12 @@ record CommandSyntax(String template, Selectors selectors, boolean needsRoot) {
       case RESTORE_POOL -> Selectors.POOL_FILES.of("pool restore DUMP");
       case EXTEND_POOL_DATA -> Selectors.SYSTEM.of("pool extend {name} --data {size}");
       case EXTEND_POOL_METADATA -> Selectors.SYSTEM.of("pool extend {name} --metadata {size}");
-      case SET_DISCARDS -> Selectors.SYSTEM.of("pool set {name} --discard {mode}");
+      case SET_DISCARDS -> Selectors.SYSTEM.of("pool set {name} discard={mode}");
       case SET_AUTO_EXTEND ->
           Selectors.SYSTEM.of(
               "pool set {name} --auto-extend-at {threshold} --auto-extend-step {step}%");
-      case ENABLE_ZEROING -> Selectors.SYSTEM.of("pool set --zero-new-blocks");
-      case ENABLE_WRITES -> Selectors.SYSTEM.of("pool set --read-only false");
+      case ENABLE_ZEROING -> Selectors.SYSTEM.of("pool set zero-new-blocks=true");
+      case ENABLE_WRITES -> Selectors.SYSTEM.of("pool set read-only=false");
       case LIST_VOLUMES -> Selectors.SYSTEM.of("volume list");
       case SHOW_VOLUME -> Selectors.SYSTEM.of("volume show {name|VOLUME}");
       case EXPORT_VOLUME -> Selectors.SYSTEM.of("volume export {name}");
@@ -168,7 +168,7 @@ record CommandSyntax(String template, Selectors selectors, boolean needsRoot) {
       case TRASH_DIRECTORY -> Selectors.CLUSTER.of("client delete -r {path}");
       case DELETE_DIRECTORY -> Selectors.CLUSTER.of("client delete -r --now {path}");
       case UNDELETE_DIRECTORY -> Selectors.CLUSTER.of("client restore -r {path}");
-      case UPLOAD_FILE -> Selectors.CLUSTER.of("client upload FILE");
+      case UPLOAD_FILE -> Selectors.CLUSTER.of("client upload FILE {directory|DIRECTORY}");
       case VERIFY_FILES -> Selectors.CLUSTER.of("client verify FILE");
       case DELETE_FILES -> Selectors.CLUSTER.of("client delete --now FILE");
       case CREATE_CLUSTER -> Selectors.NONE.of("cluster init DIR --config FILE");

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BuildVersion;
 import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.UndecodableTextException;
 import io.lumeo.common.text.UrlCredentialMasker;
@@ -142,7 +143,7 @@ public final class LumeoCommand {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExpandAtFiles(false) // `@name` is a name, not a file of unchecked arguments
         .setUsageHelpWidth(USAGE_WIDTH)
-        .setExecutionStrategy(LumeoCommand::execute)
+        .setExecutionStrategy(parsed -> execute(parsed, entries))
         .setParameterExceptionHandler(lumeo.usageErrorHandler())
         .setExecutionExceptionHandler(
             (e, failed, _) -> lumeo.fail(withTargetedRemedies(e, failed)));
@@ -157,7 +158,7 @@ public final class LumeoCommand {
   }
 
   /// With `--help`, picocli ignores an unknown command, and would print the help of its group.
-  private static int execute(ParseResult parsed) {
+  private static int execute(ParseResult parsed, List<SubcommandDefinition> entries) {
     for (var command : parsed.asCommandLineList()) {
       var unmatched = command.getUnmatchedArguments();
       if (!command.getSubcommands().isEmpty()
@@ -166,7 +167,21 @@ public final class LumeoCommand {
         throw new UnmatchedArgumentException(command, unmatched);
       }
     }
-    return new CommandLine.RunLast().execute(parsed);
+    var arguments = rewrite(parsed, entries);
+    return arguments.equals(parsed.originalArgs())
+        ? new CommandLine.RunLast().execute(parsed)
+        : parsed.commandSpec().commandLine().execute(arguments.toArray(String[]::new));
+  }
+
+  private static List<String> rewrite(ParseResult parsed, List<SubcommandDefinition> entries) {
+    var called = parsed.hasSubcommand() ? parsed.subcommand().commandSpec().name() : "";
+    var entry = entries.stream().filter(it -> it.name().equals(called)).findFirst();
+    try {
+      return entry.isPresent() ? entry.get().rewriter().rewrite(parsed) : parsed.originalArgs();
+    } catch (IOException e) {
+      throw new CommandLine.ExecutionException(
+          parsed.asCommandLineList().getLast(), String.valueOf(e.getMessage()), e);
+    }
   }
 
   /// Completes a large group, which sets `addMethodSubcommands = false` because reading the

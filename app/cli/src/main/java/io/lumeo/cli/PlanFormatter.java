@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.agent.change.ChangeResult;
+import io.lumeo.changes.ChangeResult;
 import io.lumeo.problem.SystemLabels;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.storage.plan.Change;

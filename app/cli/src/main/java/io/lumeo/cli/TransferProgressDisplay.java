@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.CloseableProgressMonitor;
 import java.io.PrintWriter;

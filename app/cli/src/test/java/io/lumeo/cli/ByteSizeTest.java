@@ -46,7 +46,6 @@ class ByteSizeTest {
           8E    | is too large
           9999999999999999999999 | is too large
           1.5   | is not a whole number of bytes
-          0.3K  | is not a whole number of bytes
           """)
   void whatIsWrongIsSaid(String text, String message) {
     assertThatThrownBy(() -> ByteSize.parse(text))

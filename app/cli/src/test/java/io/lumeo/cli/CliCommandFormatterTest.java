@@ -94,7 +94,7 @@ class CliCommandFormatterTest {
     for (var action : RemedyAction.values()) {
       if (action.isBuiltIn()) {
         var values = action.parameters().stream().map(name -> "my-" + name).toList();
-        assertThat(action.of(values.toArray()).command().split("[ %]"))
+        assertThat(action.of(values.toArray()).command().split("[ %=]"))
             .startsWith("lumeo")
             .containsAll(values);
       }

@@ -111,7 +111,7 @@ class CommandsTest {
 
   @Test
   void aVolumeLivesFromCreateToDelete() throws Exception {
-    assertThat(ok("volume", "create", "v", "1G", "--tag", "a", "--quota", "32M").out())
+    assertThat(ok("volume", "create", "v", "1G", "--tag", "a", "-O", "quota=32M").out())
         .isEqualTo("volume 'v' of 1 GiB created\n");
     fill("v", 3);
     assertThat(ok("volume", "list").out())
@@ -122,7 +122,7 @@ class CommandsTest {
     assertThat(ok("volume", "show", "v").out())
         .contains("size:             2 GiB (2147483648)")
         .contains("exclusive:        192 KiB (196608)")
-        .contains("quota:            32 MiB (33554432)");
+        .contains("properties:       quota=32M");
     assertThat(ok("volume", "trim", "v").out()).endsWith("0 B reclaimed from 'v'\n");
     assertThat(ok("volume", "delete", "v", "--now", "--yes").out())
         .isEqualTo("volume 'v' deleted\n");
@@ -136,10 +136,11 @@ class CommandsTest {
     assertThat(ok("snapshot", "create", "v", "monday", "--tag", "daily").out())
         .isEqualTo("snapshot 'monday' taken\n");
     fill("v", 2);
-    assertThat(ok("clone", "monday", "c").out()).isEqualTo("'c' is a clone of 'monday'\n");
+    assertThat(ok("volume", "clone", "monday", "c").out())
+        .isEqualTo("'c' is a clone of 'monday'\n");
     assertThat(ok("snapshot", "rollback", "v", "--to", "monday", "-y", "--no-safety").out())
         .isEqualTo("'v' rolled back to 'monday'\n");
-    assertThat(fields("volume", "show", "v")).containsEntry("mappedBytes", 65536L);
+    assertThat(Json.at(fields("volume", "show", "v"), "space", "usedBytes")).isEqualTo(65536L);
     assertThat(ok("snapshot", "list", "v").out()).contains("monday  snapshot");
     assertThat(json("snapshot", "list", "c")).isEqualTo(List.of());
     assertThat(ok("snapshot", "delete", "monday", "--now", "--yes").out())
@@ -159,7 +160,8 @@ class CommandsTest {
         .startsWith(
             "'v' rolled back to 'monday'; its previous content is saved in snapshot"
                 + " 'v-before-restore-");
-    assertThat(fields("snapshot", "show", "v@latest")).containsEntry("mappedBytes", 2 * 65536L);
+    assertThat(Json.at(fields("snapshot", "show", "v@latest"), "space", "usedBytes"))
+        .isEqualTo(2 * 65536L);
 
     ok("volume", "delete", "v");
     assertThat(ok("volume", "list").out())
@@ -186,7 +188,8 @@ class CommandsTest {
     ok("snapshot", "create", "v@b");
     fill("v", 16);
 
-    assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 1L << 20);
+    assertThat(Json.at(fields("volume", "show", "v"), "space", "snapshotsBytes"))
+        .isEqualTo(1L << 20);
 
     assertThat(ok("volume", "list").out()).containsPattern("2 MiB +1 MiB +1 MiB ");
     assertThat(would("volume", "delete", "v", "--now", "-n").out())
@@ -200,9 +203,10 @@ class CommandsTest {
 
     ok("snapshot", "delete", "a");
     assertThat(would("snapshot", "delete", "b", "--now", "-n").out()).endsWith("would free 0 B\n");
-    assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 1L << 20);
+    assertThat(Json.at(fields("volume", "show", "v"), "space", "snapshotsBytes"))
+        .isEqualTo(1L << 20);
     ok("volume", "clone", "b", "c");
-    assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 0L);
+    assertThat(Json.at(fields("volume", "show", "v"), "space", "snapshotsBytes")).isEqualTo(0L);
   }
 
   @Test
@@ -227,28 +231,14 @@ class CommandsTest {
 
     assertThat(ok("snapshot", "diff", "--blocks", "empty", "full").out())
         .isEqualTo("OFFSET   LENGTH  CHANGE\n     0  128 KiB  written\n");
-    assertThat(
-            ok(
-                    "snapshot",
-                    "diff",
-                    "--blocks",
-                    "--full",
-                    "empty",
-                    "--since",
-                    "full",
-                    "--output",
-                    "csv")
-                .out())
+    assertThat(ok("snapshot", "diff", "--blocks", "full", "empty", "--output", "csv").out())
         .isEqualTo("offset,lengthBytes,kind\n0,131072,emptied\n");
     assertThat(ok("snapshot", "diff", "--blocks", "--full", "full").out()).contains("written");
     fails(
         3,
         "v on " + directory + " is a volume, not a snapshot",
         lumeo.run("snapshot", "diff", "--blocks", "--full", "v"));
-    fails(
-        3,
-        "is a volume, not a snapshot",
-        lumeo.run("snapshot", "diff", "--blocks", "--full", "full", "--since", "v"));
+    fails(3, "is a volume, not a snapshot", lumeo.run("snapshot", "diff", "--blocks", "v", "full"));
   }
 
   @Test
@@ -275,18 +265,12 @@ class CommandsTest {
     ok(
         "pool",
         "set",
-        "--low-water",
-        "1M",
-        "--discard",
-        "no-passdown",
-        "--error-if-no-space",
-        "true",
-        "--zero-new-blocks",
-        "false",
-        "--no-space-timeout",
-        "5",
-        "--commit-period",
-        "30",
+        "low-water=1M",
+        "discard=no-passdown",
+        "error-if-no-space=true",
+        "zero-new-blocks=false",
+        "no-space-timeout=5",
+        "commit-period=30",
         "--auto-extend-step",
         "1M",
         "--auto-extend-max",
@@ -307,18 +291,8 @@ class CommandsTest {
   }
 
   @Test
-  void settingsAreReportedByOptionName() {
-    assertThat(
-            ok(
-                    "pool",
-                    "set",
-                    "--low-water",
-                    "1M",
-                    "--discard",
-                    "no-passdown",
-                    "--no-space-timeout",
-                    "5")
-                .out())
+  void settingsAreReportedByPropertyName() {
+    assertThat(ok("pool", "set", "low-water=1M", "discard=no-passdown", "no-space-timeout=5").out())
         .isEqualTo("set discard=nopassdown low-water=1M no-space-timeout=5s\n");
     assertThat(
             would(
@@ -328,9 +302,8 @@ class CommandsTest {
                     "1M",
                     "--auto-extend-max",
                     "1G",
-                    "--zero-new-blocks",
-                    "--error-if-no-space",
-                    "false",
+                    "zero-new-blocks=true",
+                    "error-if-no-space=false",
                     "-n")
                 .out())
         .isEqualTo(
@@ -343,14 +316,14 @@ class CommandsTest {
       fails(
           2,
           "a low-water mark of 65 MiB exceeds the pool size of 64 MiB",
-          lumeo.run("pool", "set", "--low-water", "65M", dry));
+          lumeo.run("pool", "set", "low-water=65M", dry));
     }
-    ok("pool", "set", "--low-water", "64M");
+    ok("pool", "set", "low-water=64M");
     fails(
         2,
         "exceeds the pool size of 64 MiB",
         new CommandLineFixture(empty)
-            .run("pool", "create", "--data-size", "64M", "--low-water", "1G"));
+            .run("pool", "create", "--data-size", "64M", "-O", "low-water=1G"));
   }
 
   @Test
@@ -394,7 +367,8 @@ class CommandsTest {
     ok("volume", "create", "v", "1G");
     fill("v", 2);
     var hints = ok("volume", "rm", "v").out().lines().toList();
-    assertThat(hints.getFirst()).isEqualTo("volume 'v' moved to the trash");
+    assertThat(hints.getFirst())
+        .matches("volume 'v' moved to the trash until [-0-9]{10} [:0-9]{5} \\S+");
     assertThat(json("volume", "list")).isEqualTo(List.of());
     assertThat(ok("trash", "list").out())
         .containsPattern("\nv +volume +1 GiB +128 KiB +128 KiB +-");
@@ -440,7 +414,7 @@ class CommandsTest {
 
   @Test
   void helpHasNoConsecutiveBlankLines() {
-    for (var words : List.of("--help", "pool --help", "pool set --help", "clone --help")) {
+    for (var words : List.of("--help", "pool --help", "pool set --help", "volume clone --help")) {
       assertThat(CommandLineFixture.run(null, words.split(" ")).out())
           .as(words)
           .doesNotContain("\n\n\n");
@@ -488,9 +462,10 @@ class CommandsTest {
     assertThat(would("snapshot", "rollback", "v", "--to", "s", "-n", "--no-safety").out())
         .contains("would roll 'v'");
     assertThat(would("snapshot", "delete", "s", "-n").out()).contains("would move 's'");
-    assertThat(would("clone", "s", "c", "-n").out()).isEqualTo("would clone 's' as 'c'\n");
+    assertThat(would("volume", "clone", "s", "c", "-n").out())
+        .isEqualTo("would clone 's' as 'c'\n");
     assertThat(would("pool", "extend", "--data-size", "+1G", "-n").out()).contains("would extend");
-    assertThat(would("pool", "set", "--low-water", "1M", "-n").out()).contains("would set");
+    assertThat(would("pool", "set", "low-water=1M", "-n").out()).contains("would set");
     assertThat(would("pool", "message", "create_thin 9", "-n").out()).contains("would send");
     assertThat(fields("volume", "create", "w", "2G", "--dry-run"))
         .containsEntry("change", "create-volume")
@@ -519,16 +494,16 @@ class CommandsTest {
   @Test
   void aReadOnlyPoolIsNotWrittenUntilItIsSetOtherwise() throws Exception {
     ok("volume", "create", "v", "1G");
-    assertThat(ok("pool", "set", "--read-only").out()).isEqualTo("set read-only=true\n");
+    assertThat(ok("pool", "set", "read-only=true").out()).isEqualTo("set read-only=true\n");
 
     assertThat(fields("pool", "show")).containsEntry("readOnly", true);
     var before = bytesOnDisk();
     fails(13, "read-only", lumeo.run("volume", "create", "w", "1G"));
-    fails(13, "read-only", lumeo.run("pool", "set", "--low-water", "1M"));
+    fails(13, "read-only", lumeo.run("pool", "set", "low-water=1M"));
     assertThat(ok("volume", "list").out()).contains("v ");
     assertThat(bytesOnDisk()).isEqualTo(before);
 
-    ok("pool", "set", "--read-only", "false");
+    ok("pool", "set", "read-only=false");
     ok("volume", "create", "w", "1G");
   }
 
@@ -678,7 +653,7 @@ class CommandsTest {
           volume create v 1G --tag a,b  | 2 | invalid tag
           volume create v 1G more        | 2 | lumeo: unexpected argument 'more'; see 'lumeo volume create --help'
           volume create v 1G --frob     | 2 | unknown option '--frob'; see 'lumeo volume create --help'
-          volume create v 1G --qota=1G  | 2 | unknown option '--qota' (did you mean '--quota'?)
+          volume create v 1G --sise=1G  | 2 | unknown option '--sise' (did you mean '--size'?)
           volume list --output xml      | 2 | lumeo: --output: 'xml' is not one of table, wide, json, yaml, csv; see
           volume resize none 1G         | 3 | none does not exist on /
           volume resize none -1G        | 2 | '-1G' was read as an option; to pass it as a value, end the command with '-- -1G'
@@ -693,11 +668,11 @@ class CommandsTest {
           snapshot list none            | 3 | none does not exist on /
           snapshot rename none s        | 3 | none does not exist on /
           volume rename none v          | 3 | none does not exist on /
-          clone none c                  | 3 | none does not exist on /
+          volume clone none c           | 3 | none does not exist on /
           snapshot rollback none        | 3 | snapshot none does not exist
           snapshot rollback none --to s | 3 | volume none does not exist
           pool create --block-size 65K  | 2 | 64 KiB to 1 GiB in steps of 64 KiB
-          pool set --read-only perhaps  | 3 | perhaps
+          pool set read-only=perhaps    | 2 | perhaps
           volume list --catalog names | 2 | --meta and --data must be specified together
           volum list                    | 2 | unknown command 'volum' (did you mean 'volume'?)
           vol list                      | 2 | unknown command 'vol' (did you mean 'volume'?)
@@ -713,7 +688,7 @@ class CommandsTest {
           pool extend                   | 2 | nothing to extend
           pool extend --data-size 1M    | 2 | cannot shrink
           pool set                      | 2 | nothing to set
-          pool set --discard all        | 2 | expected one of
+          pool set discard=all        | 2 | expected one of
           pool set --auto-extend-max 1M | 2 | exceeds the auto-extend maximum
           pool set --auto-extend-step 1M --auto-extend-max 63M | 2 | exceeds the auto-extend maximum of 63 MiB
           pool set --auto-extend-step 1M --auto-extend-max 63M -n | 2 | exceeds the auto-extend maximum
@@ -855,23 +830,19 @@ class CommandsTest {
   @Test
   void tagsAndQuotaCanBeSetLater() {
     ok("volume", "create", "v", "1G", "--tag", "a");
-    assertThat(ok("volume", "set", "v", "--quota", "5M").out())
-        .isEqualTo("volume 'v' has quota=5M\n");
-    assertThat(ok("volume", "set", "v", "--tag", "b", "--tag", "c", "--quota", "0").out())
+    assertThat(ok("volume", "set", "v", "quota=5M").out()).isEqualTo("volume 'v' has quota=5M\n");
+    assertThat(ok("volume", "set", "v", "--tag", "b", "--tag", "c", "quota=0").out())
         .isEqualTo("volume 'v' has quota=none and the tags b, c\n");
     assertThat(ok("volume", "set", "v", "--tag", "").out()).isEqualTo("volume 'v' has no tags\n");
     fails(2, "specify PROPERTY=VALUE", lumeo.run("volume", "set", "v"));
-    fails(
-        3,
-        "none does not exist on " + directory,
-        lumeo.run("volume", "set", "none", "--quota", "1M"));
+    fails(3, "none does not exist on " + directory, lumeo.run("volume", "set", "none", "quota=1M"));
   }
 
   @Test
   void ioLimitsAreChangedOneAtATimeAndKeptWithNewTags() {
     ok("volume", "create", "v", "1M");
-    ok("volume", "set", "v", "--max-iops", "500", "--max-bandwidth", "50M");
-    assertThat(ok("volume", "set", "v", "--max-iops", "100").out())
+    ok("volume", "set", "v", "max-iops=500", "max-bandwidth=50M");
+    assertThat(ok("volume", "set", "v", "max-iops=100").out())
         .isEqualTo("volume 'v' has max-iops=100\n");
     assertThat(lumeo.run("volume", "set", "v", "--remove-tag", "lumeo.max-iops=100").err())
         .contains("are not tags");
@@ -879,15 +850,15 @@ class CommandsTest {
         .contains("are not tags");
     assertThat(lumeo.run("volume", "create", "w", "1M", "--tag", "lumeo.grant-user=nobody").err())
         .contains("are not tags");
-    ok("volume", "set", "v", "--max-iops", "0", "--tag", "prod");
+    ok("volume", "set", "v", "max-iops=0", "--tag", "prod");
     assertThat(ok("volume", "show", "v").out())
         .containsPattern("tags: +prod\n")
         .containsPattern("properties: +max-bandwidth=50M\n");
-    assertThat(ok("volume", "set", "v", "--max-bandwidth", "0").out())
+    assertThat(ok("volume", "set", "v", "max-bandwidth=0").out())
         .isEqualTo("volume 'v' has max-bandwidth=none\n");
-    fails(2, "from 256K", lumeo.run("volume", "set", "v", "--max-bandwidth", "1K"));
+    fails(2, "from 256K", lumeo.run("volume", "set", "v", "max-bandwidth=1K"));
     ok("snapshot", "create", "v", "s");
-    assertThat(lumeo.run("volume", "set", "v@s", "--max-iops", "100").err())
+    assertThat(lumeo.run("volume", "set", "v@s", "max-iops=100").err())
         .contains("which is a snapshot");
   }
 
@@ -901,16 +872,16 @@ class CommandsTest {
   @Test
   void alreadyAppliedChangeIsNoOp() {
     ok("volume", "create", "v", "1G");
-    ok("pool", "set", "--low-water", "1M", "--discard", "ignore");
+    ok("pool", "set", "low-water=1M", "discard=ignore");
     for (var line :
         List.of(
             "volume resize v 1G",
             "pool extend --data-size 64M",
-            "pool set --low-water 1M --discard ignore --auto-extend-step 0")) {
+            "pool set low-water=1M discard=ignore --auto-extend-step 0")) {
       assertThat(ok(line.split(" ", -1)).out()).startsWith("nothing to do: ");
       assertThat(ok((line + " --dry-run").split(" ", -1)).out()).startsWith("nothing to do: ");
     }
-    would("pool", "set", "--low-water", "1M", "--discard", "passdown", "-n");
+    would("pool", "set", "low-water=1M", "discard=passdown", "-n");
   }
 
   @Test
@@ -924,7 +895,7 @@ class CommandsTest {
 
   @Test
   void wideTablesHaveMoreColumns() {
-    ok("volume", "create", "v", "1G", "--quota", "5M");
+    ok("volume", "create", "v", "1G", "-O", "quota=5M");
     assertThat(ok("volume", "list").out()).doesNotContain("PROPERTIES", "UUID");
     assertThat(ok("volume", "list", "--output", "wide").out())
         .containsPattern("NAME .* PROPERTIES +BACKED UP +EXTERNAL ORIGIN +UUID")

@@ -29,7 +29,6 @@ class HostConfirmationTest {
           "plan undo",
           "policy remove",
           "snapshot prune",
-          "snapshot restore",
           "state restore",
           "tune chunk-size",
           "tune layout",
@@ -120,7 +119,6 @@ class HostConfirmationTest {
     asks("snapshot rollback vg/home-snap");
     asks("snapshot rollback vg/home-snap --safety before");
     asks("volume delete vg/old --now");
-    asks("snapshot rollback --as-restore vg/home-snap");
     asks("snapshot prune gone");
     lumeo.ok("volume delete vg/old --yes --keep-for 1d");
     lumeo.now = lumeo.now.plus(Duration.ofDays(2));

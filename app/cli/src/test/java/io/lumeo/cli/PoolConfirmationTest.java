@@ -56,7 +56,7 @@ class PoolConfirmationTest {
           Map.entry("pool repair", "--meta %1$s/damaged --data %1$s/pool.data"),
           Map.entry("pool restore", "%s/dump.xml"),
           Map.entry("pool scrub", "--repair"),
-          Map.entry("pool set", "--low-water 1M --read-only"),
+          Map.entry("pool set", "low-water=1M read-only=true"),
           Map.entry("snapshot create", "v t"),
           Map.entry("snapshot delete", "s"),
           Map.entry("snapshot mount", "s /mnt/nowhere"),
@@ -77,7 +77,7 @@ class PoolConfirmationTest {
           Map.entry("volume mount", "v /mnt/nowhere"),
           Map.entry("volume rename", "v w"),
           Map.entry("volume resize", "v 1M"),
-          Map.entry("volume set", "v --quota 5M --tag b"),
+          Map.entry("volume set", "v quota=5M --tag b"),
           Map.entry("volume trim", "v"),
           Map.entry("volume umount", "v"));
 

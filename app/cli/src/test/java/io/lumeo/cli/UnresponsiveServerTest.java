@@ -3,6 +3,7 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.common.BuildVersion;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.client.RunningServerInfo;
@@ -42,7 +43,7 @@ class UnresponsiveServerTest {
   }
 
   private void describe(int port) throws IOException {
-    describe(port, "0.3.0");
+    describe(port, BuildVersion.current());
   }
 
   private void describe(int port, String version) throws IOException {
@@ -145,15 +146,17 @@ class UnresponsiveServerTest {
   }
 
   @Test
-  void serverOfAnOldReleaseIsRefusedWithAdvice() throws Exception {
+  void serverOfAnotherVersionMustBeRestarted() throws Exception {
     try (var listening = listen()) {
-      describe(listening.getLocalPort(), "0.2.0");
+      describe(listening.getLocalPort(), "0.4.0");
       var responder = inBackground(() -> tellOnce(listening));
 
       var outcome = lumeo.run("volume", "list");
 
       responder.join();
-      assertThat(outcome.err()).contains("runs Lumeo 0.2.0", "stop it");
+      assertThat(outcome.err())
+          .contains("runs Lumeo 0.4.0", BuildVersion.current(), "restart the server")
+          .hasLineCount(1);
       assertThat(outcome.exitCode()).isNotZero();
     }
   }

@@ -2,12 +2,12 @@ package io.lumeo.plugins;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.cli.BuildVersion;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SubcommandDefinition;
+import io.lumeo.common.BuildVersion;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.grpc.GrpcServer;
 import io.lumeo.host.HostDaemon;

@@ -269,6 +269,10 @@ record AccountEndpoints(
   private ApiResponse changeUser(RequestContext call) throws IOException {
     var change = call.body(UserUpdateRequest.class);
     var name = call.pathParam("user");
+    if (Boolean.TRUE.equals(change.disabled())
+        || (change.role() != null && change.role() != UserRole.ADMINISTRATOR)) {
+      requireSuccessor(call.caller(), name);
+    }
     var changed = accounts.changeUser(name, change.role(), change.password());
     if (change.disabled() == null) {
       return ApiResponse.ok(changed);
@@ -308,8 +312,21 @@ record AccountEndpoints(
 
   private ApiResponse removeUser(RequestContext call) throws IOException {
     var name = call.pathParam("user");
+    requireSuccessor(call.caller(), name);
     accounts.removeUser(name);
     return withRemainingTokens(ApiResponse.noContent(), name);
+  }
+
+  /// Refuses that the last administrator gives up that role: only the host could then restore it.
+  private void requireSuccessor(CallerIdentity caller, String user) throws StorageException {
+    if (isUser(caller)
+        && caller.name().equals(user)
+        && accounts.users().stream()
+            .filter(other -> !other.name().equals(user) && !other.disabled())
+            .noneMatch(other -> other.role() == UserRole.ADMINISTRATOR)) {
+      throw new StorageException.Refused(
+          "%s is the only administrator; make another user an administrator first".formatted(user));
+    }
   }
 
   /// Names the tokens of a user who has lost access. The API promises that they stay valid: they

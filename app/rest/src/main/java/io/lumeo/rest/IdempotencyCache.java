@@ -117,7 +117,10 @@ final class IdempotencyCache {
 
   private void store(String id, ApiResponse response) {
     var body =
-        response.recordable() instanceof ApiResponse.BufferedBody(var bytes) ? bytes : new byte[0];
+        response.status() != 204
+                && response.recordable() instanceof ApiResponse.BufferedBody(var bytes)
+            ? bytes
+            : new byte[0];
     var headers = new TreeMap<>(response.headers());
     headers.remove("Set-Cookie"); // which is a secret
     database.write(handle ->

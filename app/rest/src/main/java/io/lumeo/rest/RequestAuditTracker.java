@@ -1,5 +1,7 @@
 package io.lumeo.rest;
 
+import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
+
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
@@ -83,8 +85,15 @@ final class RequestAuditTracker {
   /// @param after the object now; null if it is gone, new or renamed: then the response has it
   void recordSuccess(ApiResponse response, @Nullable Object before, @Nullable Object after)
       throws IOException {
+    boolean isDeletion = route.method().equals("DELETE");
     var old = isCreation() ? null : before;
-    var now = after == null && !route.method().equals("DELETE") ? response.recordableTree() : after;
+    if (old == null && isDeletion && response.status() == HTTP_NO_CONTENT) {
+      old = response.recordableTree(); // no route reads it
+    }
+    // After a creation, `after` is the parent of the new object.
+    boolean isNew = !requestedName().isEmpty();
+    var now = isNew || (after == null && !isDeletion) ? response.recordableTree() : after;
+    var uuid = uuidOf(old).or(() -> uuidOf(now)).orElse("");
     var difference = FieldDiff.of(old, now);
     var name = isCreation() ? difference.after().getOrDefault("name", requestedName()) : "";
     record(
@@ -92,7 +101,7 @@ final class RequestAuditTracker {
             actor(difference.after().get("user")),
             RouteAuditVerb.of(route),
             target(name),
-            uuidOf(old).or(() -> uuidOf(now)).orElse(""),
+            uuid,
             difference.before(),
             difference.after(),
             RequestAuditEvent.Outcome.DONE,

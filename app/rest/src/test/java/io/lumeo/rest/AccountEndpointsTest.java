@@ -69,6 +69,18 @@ class AccountEndpointsTest {
   }
 
   @Test
+  void theLastAdministratorKeepsItsRole() throws Exception {
+    var ada = user("ada", "administrator").changing();
+    var demotion = "{\"role\":\"viewer\"}";
+
+    assertThat(api.send("PUT", "/api/v1/users/ada", demotion, ada).body())
+        .contains("ada is the only administrator");
+    assertThat(api.send("DELETE", "/api/v1/users/ada", "", ada).statusCode()).isEqualTo(422);
+    user("bob", "administrator");
+    assertThat(api.send("PUT", "/api/v1/users/ada", demotion, ada).statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void theFirstLoginUsesAOneTimeLink() throws Exception {
     var link = "{\"link\":\"%s\"}".formatted(api.accounts.createLoginCode());
 

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
@@ -69,7 +69,7 @@ class OpenApiGeneratorTest {
             "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
-        .hasSameSizeAs(JsonRecordMapper.readableSubtypes(Change.class));
+        .hasSameSizeAs(JsonTypes.subtypes(Change.class));
     assertThat(at(schemas, "Change", "discriminator", "mapping").get("trim"))
         .isEqualTo("#/components/schemas/Trim");
     assertThat(at(schemas, "Trim").get("required")).isEqualTo(List.of("type", "volume"));

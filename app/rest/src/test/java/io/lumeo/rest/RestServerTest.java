@@ -118,15 +118,15 @@ class RestServerTest extends RestServerTestBase {
             "\"sizeBytes\":2097152",
             "\"tags\":[\"t\"]",
             "\"name\":\"w\"",
-            "\"ioLimits\":{\"maxIops\":500,\"maxBytesPerSecond\":0}",
-            "\"quotaBytes\":65536")) {
+            "\"properties\":{\"max-iops\":500,\"quota\":65536}")) {
       assertThat(send("PATCH", path, "{" + field + "}").statusCode()).isEqualTo(200);
       assertThat(send("GET", path, "").body()).contains(field);
     }
     assertThat(send("GET", "/metrics", "").body())
         .containsPattern("lumeo_export_max_iops\\{export=\"w\".*} 500")
         .contains("lumeo_export_throttled_seconds_total");
-    assertThat(send("PATCH", path, "{\"ioLimits\":{\"maxIops\":-1}}").statusCode()).isEqualTo(400);
+    assertThat(send("PATCH", path, "{\"properties\":{\"max-iops\":-1}}").statusCode())
+        .isEqualTo(400);
 
     assertThat(send("DELETE", "/api/v1/systems/local/volumes/w", "").statusCode()).isEqualTo(200);
     assertProblem(send("GET", "/api/v1/systems/local/volumes/w", ""), 404, "in the trash");
@@ -227,8 +227,8 @@ class RestServerTest extends RestServerTestBase {
         "PATCH",
         pool,
         """
-        {"lowWaterBytes":1048576,"discards":"ignore","zeroNewBlocks":false,"readOnly":true,"errorIfNoSpace":true,
-         "noSpaceTimeoutSeconds":5,"autoExtendStepBytes":1048576,"autoExtendMaximumBytes":4294967296,"commitPeriodSeconds":30}
+        {"properties":{"low-water":1048576,"discard":"ignore","zero-new-blocks":false,"read-only":true,"error-if-no-space":true,
+         "no-space-timeout":5,"auto-extend":"step:1M,max:4G","commit-period":30}}
         """);
 
     var changed = remote.inventory().pools().getFirst();
@@ -237,11 +237,13 @@ class RestServerTest extends RestServerTestBase {
         .hasToString(
             "auto-extend=step:1M,max:4G commit-period=30s discard=ignore error-if-no-space=true low-water=1M no-space-timeout=5s zero-new-blocks=false");
     assertProblem(
-        send("PATCH", pool, "{\"autoExtendMaximumBytes\":%d}".formatted(2 * GIB - 1)),
+        send("PATCH", pool, "{\"properties\":{\"auto-extend\":\"max:%d\"}}".formatted(2 * GIB - 1)),
         400,
         "exceeds the auto-extend maximum of 1.99 GiB; use a larger maximum");
     assertProblem(
-        send("PATCH", pool, "{\"dataSizeBytes\":1,\"readOnly\":true}"), 400, "exactly one of");
+        send("PATCH", pool, "{\"dataSizeBytes\":1,\"properties\":{\"read-only\":true}}"),
+        400,
+        "exactly one of");
     assertProblem(
         send("GET", "/api/v1/systems/local/pools/other/details", ""),
         404,

@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.common.BuildVersion;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
@@ -98,7 +99,7 @@ abstract class RestServerTestBase {
         null,
         null,
         null,
-        "0.0",
+        BuildVersion.current(),
         Instant.EPOCH,
         NetworkNamespace.CURRENT);
   }

@@ -1,10 +1,10 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.PendingAuditedChange;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.rest.AuditActors;
 import io.lumeo.rest.RequestAuditEvent;

@@ -1,6 +1,5 @@
 package io.lumeo.server;
 
-import io.lumeo.block.linux.ProcessRestarter;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
@@ -25,39 +24,20 @@ import io.lumeo.server.cluster.DatanodeVerifyCommand;
 import io.lumeo.server.cluster.RestoreDrillCommand;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.ProcessEnvironment;
-import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 
 /// The entry point of `lumeo`.
 public final class Main {
-  private static final String UTF8_LOCALE = "C.UTF-8";
-
   private Main() {}
 
   public static void main(String[] arguments) {
     try {
-      restartUnlessUtf8();
       ProcessText.requireDecoded(arguments);
       run(ProcessEnvironment.real(), arguments);
-    } catch (UndecodableTextException | IOException e) {
+    } catch (UndecodableTextException e) {
       CliConsole.system().warn(String.valueOf(e.getMessage()));
       System.exit(ExitCode.of(e).code());
-    }
-  }
-
-  /// `bin/lumeo` and the container image set the locale, which saves the restart. If it is set but
-  /// not installed, the JVM uses ASCII, and Lumeo refuses all other arguments.
-  private static void restartUnlessUtf8() throws IOException {
-    if (!ProcessText.isUtf8() && !UTF8_LOCALE.equals(System.getenv("LC_ALL"))) {
-      try {
-        ProcessRestarter.restartWith("LC_ALL", UTF8_LOCALE);
-      } catch (IOException e) {
-        throw new IOException(
-            "cannot switch to UTF-8 (%s); start Lumeo with LC_ALL=%s"
-                .formatted(e.getMessage(), UTF8_LOCALE),
-            e);
-      }
     }
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.BuildVersion;
+import io.lumeo.common.BuildVersion;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.configuration.settings.ServerSettings;

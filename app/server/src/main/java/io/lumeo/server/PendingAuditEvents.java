@@ -1,8 +1,8 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.changes.AuditIntent;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.supervisor.ComponentSupervisor;

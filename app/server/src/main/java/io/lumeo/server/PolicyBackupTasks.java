@@ -53,13 +53,20 @@ record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
 
   private static TaskView ended(AuditRecord first, AuditRecord outcome) {
     var message = outcome.entry().message();
-    boolean isDone = outcome.entry().result() == AuditResult.DONE;
-    return started(first, message)
-        .withOutcome(
-            isDone ? TaskView.State.DONE : TaskView.State.FAILED,
-            timeOf(outcome),
-            isDone ? null : ErrorResponse.of(ProblemCode.FAILED, message),
-            null);
+    var task = started(first, message);
+    if (outcome.entry().result() == AuditResult.DONE) {
+      return task.withOutcome(TaskView.State.DONE, timeOf(outcome), null, null);
+    }
+    var problem = outcome.entry().after().get(AuditEntry.PROBLEM);
+    var code =
+        Stream.of(ProblemCode.values())
+            .filter(one -> one.id().equals(problem))
+            .findFirst()
+            .orElse(ProblemCode.FAILED);
+    return AuditEntry.CANCELLED.equals(problem)
+        ? task.withOutcome(TaskView.State.CANCELLED, timeOf(outcome), null, null)
+        : task.withOutcome(
+            TaskView.State.FAILED, timeOf(outcome), ErrorResponse.of(code, message), null);
   }
 
   /// The ID sorts by time among those of the other tasks.

@@ -10,7 +10,6 @@ import io.lumeo.certificates.NbdServerDirectory;
 import io.lumeo.certificates.NbdServerNames;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.host.DeviceAttacher;
 import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
@@ -190,7 +189,6 @@ public final class ServedPool implements Closeable {
         || (Files.isRegularFile(metadata) && FileDevice.isLocked(metadata))) {
       rejectServed(options.directory());
     }
-    DeviceAttacher.SYSTEM.requireServable(options.directory());
     return PoolLockWaiter.takeOver(
         options.files(),
         () -> ServedPoolMarker.isServed(options.files()),

@@ -1,7 +1,6 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
@@ -13,6 +12,7 @@ import io.lumeo.alerts.HealthOverview;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.changes.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.pools.PoolHandle;

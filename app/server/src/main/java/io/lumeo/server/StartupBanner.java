@@ -75,7 +75,7 @@ final class StartupBanner {
             ? "Created a pool of %s (%s) with %s blocks in %s.\n"
                 .formatted(
                     size,
-                    Boolean.TRUE.equals(pool.reserveSpace()) ? "reserved" : "sparse",
+                    pool.reserveSpace() ? "reserved" : "sparse",
                     ByteSize.format(pool.dataBlockSizeBytes()),
                     location())
             : "Opened the pool in %s: %s of %s used, %s, %s.\n"

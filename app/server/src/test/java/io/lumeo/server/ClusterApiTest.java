@@ -108,7 +108,7 @@ class ClusterApiTest {
   void volumeIsCreatedWithPoolDeclaredOptionsAndExplained() throws Exception {
     assertThat(ask("GET", "/pools", "", "")).contains("\"nodes\"", "\"name\":\"replicas\"");
     var body =
-        "{\"name\": \"db\", \"sizeBytes\": 1048576, \"options\": {\"replicas\": 2, \"thick\": true}}";
+        "{\"name\": \"db\", \"sizeBytes\": 1048576, \"properties\": {\"replicas\": 2, \"thick\": true}}";
     var planned = api.ask("POST", SYSTEM + "/volumes?dryRun=true", body);
     cluster.administration().scan();
 
@@ -129,7 +129,7 @@ class ClusterApiTest {
     api.refused(422, "only on LumeoFS", "POST", "/systems/served/volumes", body);
 
     assertThat(
-            api.ask("PATCH", SYSTEM + "/volumes/db", "{\"options\": {\"min-replicas\": 2}}")
+            api.ask("PATCH", SYSTEM + "/volumes/db", "{\"properties\": {\"min-replicas\": 2}}")
                 .toString())
         .contains("replicas=2,min-replicas=2");
   }
@@ -173,7 +173,7 @@ class ClusterApiTest {
         "POST",
         "/volumes",
         "",
-        "{\"name\": \"mail\", \"sizeBytes\": 1048576, \"options\": {\"thick\": true}}");
+        "{\"name\": \"mail\", \"sizeBytes\": 1048576, \"properties\": {\"thick\": true}}");
     api.ask("POST", "/policies", "{\"volumes\": [\"cluster:mail\"], \"schedule\": \"@hourly\"}");
 
     eventually(() -> !api.list(SYSTEM + "/snapshots?policy=mail").isEmpty());
@@ -236,6 +236,13 @@ class ClusterApiTest {
         .containsEntry("secret", secret);
     ask("DELETE", "/keys/{key}", "old", "");
     assertThat(api.list(SYSTEM + "/keys")).isEmpty();
+    assertThat(api.list("/audit?text=key.%20%22app%22"))
+        .extracting(line -> line.get("verb"))
+        .filteredOn("key.delete"::equals)
+        .hasSize(2);
+    assertThat(api.list("/audit?verb=key.create").getFirst().get("object"))
+        .asString()
+        .endsWith("/keys/app");
     assertThat(api.list("/audit").toString())
         .contains(
             "s3-bucket.create",

@@ -72,6 +72,17 @@ class ClusterFileCommandsTest {
   }
 
   @Test
+  void whatS3WouldNotSeeIsSaid() {
+    assertThat(cluster.lumeo("client upload DIR/one Finance/")).contains("S3 clients will not see");
+    assertThat(cluster.lumeo("client upload DIR/two Finance/")).doesNotContain("S3");
+
+    assertThat(cluster.lumeo("access-key create web --for photos/* -o json"))
+        .contains("\"photos/\"");
+    assertThat(cluster.refused(ExitCode.USAGE, "access-key create all --for photos/*.jpg"))
+        .contains("* can only end a prefix");
+  }
+
+  @Test
   void fileRoundTripsAndIsRestoredFromTrash() throws Exception {
     var id = cluster.lumeo("client upload DIR/one docs/ --meta owner=ann").strip();
 

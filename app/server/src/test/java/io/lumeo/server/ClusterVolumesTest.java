@@ -84,7 +84,6 @@ class ClusterVolumesTest {
         .containsPattern("^nbd\\+unix:///[-0-9a-f]{36}\\?")
         .contains("?socket=" + cluster.nodes().layout().directory().nbdSocket())
         .contains("file.reconnect-delay=2147483647", "<reconnect delay='600'/>");
-    assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
   }
 
   @Test
@@ -174,7 +173,7 @@ class ClusterVolumesTest {
         .contains("multiple of 512");
     cluster.refused(ExitCode.EXISTS, "volume create db 1G --dry-run");
     cluster.refused(ExitCode.OUT_OF_SPACE, "volume create a 1T -O thick --dry-run");
-    cluster.refused(ExitCode.UNSUPPORTED, "volume create a 1G --quota 1M");
+    cluster.refused(ExitCode.UNSUPPORTED, "volume create a 1G -O quota=1M");
     cluster.refused(ExitCode.UNSUPPORTED, "volume resize db 512M --yes");
     assertThat(cluster.lumeo("volume list")).hasLineCount(2);
   }

@@ -64,7 +64,6 @@ class CommandCostTest {
   private ServerFixture server;
   private ServerSocket proxy;
   private final AtomicLong sentBytes = new AtomicLong();
-  private volatile UnaryOperator<String> requestEdit = UnaryOperator.identity();
 
   @BeforeEach
   void serveThroughProxy() throws IOException {
@@ -122,13 +121,6 @@ class CommandCostTest {
     assertThat(run("snapshot create photo").output()).contains("did you mean photos?");
   }
 
-  @Test
-  void commandsWorkWithAServerThatCannotLookNamesUp() {
-    requestEdit = request -> request.replace("/lookup?", "/absent?");
-
-    assertThat(COMMANDS).allMatch(command -> bytesFor(command, 1) > 0);
-  }
-
   private long bytesFor(String command, int round) {
     long before = sentBytes.get();
     var outcome = run(command.replace("#", Integer.toString(round)));
@@ -177,7 +169,7 @@ class CommandCostTest {
                 client.getRemoteSocketAddress(),
                 client.getLocalSocketAddress());
       }
-      return requestEdit.apply(text);
+      return text;
     }
 
     String response(String text) {

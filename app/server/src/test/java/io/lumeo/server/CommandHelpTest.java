@@ -39,18 +39,23 @@ class CommandHelpTest {
   }
 
   /// Each line of the resource is a command of an earlier release and its options. `=` marks a
-  /// value.
+  /// value. Either may be removed only with an upgrade step.
   @Test
   void everyReleasedCommandAndOptionIsStillAccepted() throws IOException {
+    var steps = UpgradeSteps.read();
     var softly = new SoftAssertions();
     try (var released = CommandHelpTest.class.getResourceAsStream("/released-commands.txt")) {
       for (var line :
           new String(released.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
         var parts = line.split(": ", 2);
+        if (!accepts(parts[0])) {
+          softly.assertThat(steps.mention(parts[0])).as(parts[0]).isTrue();
+          continue;
+        }
         for (var option : parts[1].split(" ", -1)) {
           var typed = parts[0] + " " + option;
           softly
-              .assertThat(exists(LumeoCommand.expandArguments(typed.split(" ", -1))))
+              .assertThat(accepts(typed) || steps.mention(option.replace("=", "")))
               .as(typed)
               .isTrue();
         }
@@ -59,9 +64,9 @@ class CommandHelpTest {
     softly.assertAll();
   }
 
-  private boolean exists(String... arguments) {
+  private boolean accepts(String typed) {
     var command = root;
-    for (var word : arguments) {
+    for (var word : LumeoCommand.expandArguments(typed.split(" ", -1))) {
       if (command.getSubcommands().containsKey(word)) {
         command = command.getSubcommands().get(word);
         continue;
@@ -82,12 +87,8 @@ class CommandHelpTest {
           serve                                 | up --config
           serve --config=a.yaml                 | up --config=a.yaml
           agent --config a.yaml                 | up --agent-only --config a.yaml
-          trim -n weekly --host db1             | volume trim --schedule -n weekly --system db1
-          grow set v --step=1G                  | volume set --auto-extend v --auto-extend-step=1G
-          pool set --auto-extend-by 5           | pool set --auto-extend-step 5%
+          snap ls -- -l                         | snapshot list -- -l
           snap ls -l                            | snapshot list --output=wide
-          migration finish v -- stop --host db1 | migration finish v -- stop --host db1
-          volume create host 1G                 | volume create host 1G
           """)
   void aliasesKeepTheirArguments(String typed, String current) {
     assertThat(LumeoCommand.expandArguments(typed.split(" "))).containsExactly(current.split(" "));

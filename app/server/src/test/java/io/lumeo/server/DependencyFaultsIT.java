@@ -46,6 +46,7 @@ class DependencyFaultsIT {
           "RemotePool.directory",
           // Only one run of a policy uses these, and reports its own failure.
           "CommandHook.command",
+          "RepositorySettings.caBundle",
           "SnapshotVerificationSettings.manifest",
           "SnapshotVerificationSettings.sentinels",
           "VolumeTarget.mountPoint");
@@ -68,6 +69,8 @@ class DependencyFaultsIT {
     ExternalTool.of(command)
         .within(TestTimeouts.LONG_JOB)
         .run(
+            // Each server trims the heap, which here is that of all of them.
+            "-XX:+DisableExplicitGC",
             "-Djdk.virtualThreadScheduler.parallelism=1",
             "-Djdk.virtualThreadScheduler.maxPoolSize=1",
             "-Dcells=" + System.getProperty("cells", ".*"),

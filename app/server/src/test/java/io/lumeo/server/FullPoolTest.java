@@ -88,7 +88,8 @@ class FullPoolTest extends LumeoServerTestBase {
               .filter(it -> it.isIncompleteCopy())
               .findFirst()
               .orElseThrow();
-      try (var channel = system.open(volume.uuid(), List.of(new VolumeRange(0, BLOCK)), true)) {
+      try (var channel =
+          system.data().open(volume.uuid(), List.of(new VolumeRange(0, BLOCK)), true)) {
         assertThatThrownBy(() -> channel.write(0, ByteBuffer.allocate(BLOCK).put(0, (byte) 1)))
             .isInstanceOf(StorageException.OutOfSpace.class);
       }

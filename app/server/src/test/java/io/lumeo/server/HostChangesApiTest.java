@@ -5,9 +5,9 @@ import static io.lumeo.server.ApiClient.part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.HostConnector;
@@ -196,7 +196,10 @@ class HostChangesApiTest {
         HOST + "/pools/" + part("vg/pool"),
         "{\"dataSizeBytes\": %d}".formatted(900 * MIB));
     assertThat(host.named("pool").extents()).isEqualTo(225);
-    rehearsedAndDone("PATCH", HOST + "/pools/" + part("vg/pool"), "{\"errorIfNoSpace\": true}");
+    rehearsedAndDone(
+        "PATCH",
+        HOST + "/pools/" + part("vg/pool"),
+        "{\"properties\": {\"error-if-no-space\": true}}");
   }
 
   @Test
@@ -419,25 +422,25 @@ class HostChangesApiTest {
         api.ask(
             "POST",
             own + "/volumes",
-            "{\"name\": \"web\", \"sizeBytes\": 8388608, \"quotaBytes\": 1048576}");
+            "{\"name\": \"web\", \"sizeBytes\": 8388608, \"properties\": {\"quota\": 1048576}}");
     var uuid = strings(made.get("created")).getFirst();
     var web = own + "/volumes/" + uuid;
     api.refused(400, "cannot shrink", "PATCH", web, "{\"sizeBytes\": 4194304}");
     api.ask("PATCH", web, "{\"sizeBytes\": 4194304, \"shrink\": true}");
-    api.ask("PATCH", web, "{\"quotaBytes\": 2097152}");
-    assertThat(api.ask("GET", web, ""))
+    api.ask("PATCH", web, "{\"properties\": {\"quota\": 2097152}}");
+    assertThat(Json.at(api.ask("GET", web, ""), "space", "exclusiveBytes"))
         .as("nothing is shared, so no scan is needed")
-        .containsEntry("exclusiveBytes", 0L);
+        .isEqualTo(0L);
     assertThat(api.ask("GET", web + "?usage=true", ""))
         .containsEntry("system", "own")
         .containsEntry("sizeBytes", 4 * MIB)
-        .containsEntry("quotaBytes", 2 * MIB)
+        .containsEntry("properties", Map.of("quota", 2 * MIB))
         .containsEntry("tags", List.of())
         .containsEntry("address", server.socketUri("web").orElseThrow())
         .hasEntrySatisfying(
             "capabilities", can -> assertThat(strings(can)).contains("shrink", "quota"));
     assertThat(api.list(own + "/volumes?limit=1&after=pool/w").getFirst())
-        .containsEntry("exclusiveBytes", 0L)
+        .satisfies(row -> assertThat(Json.at(row, "space", "exclusiveBytes")).isEqualTo(0L))
         .doesNotContainEntry("countedAt", null);
 
     api.ask(
@@ -451,10 +454,9 @@ class HostChangesApiTest {
     api.ask("DELETE", own + "/trash/b?now=true", "");
     assertThat(api.list(own + "/trash")).isEmpty();
 
-    api.ask(
-        "PATCH", own + "/pools/pool", "{\"commitPeriodSeconds\": 30, \"zeroNewBlocks\": false}");
-    assertThat(object(api.ask("GET", own + "/pools/pool", "").get("options")))
-        .containsEntry("commitPeriodSeconds", 30L);
+    api.ask("PATCH", own + "/pools/pool", "{\"properties\": {\"commit-period\": 30}}");
+    assertThat(object(api.ask("GET", own + "/pools/pool", "").get("properties")))
+        .containsEntry("commit-period", 30L);
     api.refused(404, "exists only for the served pool", "GET", HOST + "/exports", "");
   }
 

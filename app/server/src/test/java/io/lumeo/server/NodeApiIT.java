@@ -333,10 +333,10 @@ class NodeApiIT {
   @Order(6)
   void datanodeIsRemovedOnlyWithoutDataLossAndDoctorExplainsUnresponsiveness() throws IOException {
     var path = "/api/v1/nodes/" + DATANODE;
-    admin(follower, "POST", path + "/decommission");
-    assertThat(admin(follower, "DELETE", path + "/maintenance")).contains("decommissioning");
-    awaitPlain(
-        path + "/decommission-status", "\"done\":false,\"remaining_chunks\":1,\"waiting\":[{");
+    assertThat(admin(follower, "POST", path + "/decommission"))
+        .startsWith("422")
+        .contains("could never be emptied");
+    awaitPlain(path + "/decommission-status", "\"done\":false");
     assertThat(admin(follower, "DELETE", path)).startsWith("422").contains("is still running");
 
     cluster.nodes().stop(DATANODE);

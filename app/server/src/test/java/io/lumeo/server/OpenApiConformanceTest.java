@@ -70,14 +70,28 @@ class OpenApiConformanceTest {
   }
 
   /// Most of these names derive from Java names, so a refactoring could break clients.
-  /// `-Drewrite=true` records additions, but never accepts a removal.
+  /// `-Drewrite=true` records the names for a release.
   @Test
-  void releasedNamesAreNeitherRemovedNorRenamed() throws IOException {
+  void aReleasedNameIsRemovedOnlyWithAnUpgradeStep() throws IOException {
     var file = RepositoryPaths.path(Path.of("app/server/src/test/resources/released-api.txt"));
-    assertThat(document.publicNames()).containsAll(Files.readAllLines(file));
+    var names = document.publicNames();
+    var steps = UpgradeSteps.read();
+
+    assertThat(Files.readAllLines(file))
+        .filteredOn(name -> !names.contains(name) && !wentWithItsOwner(name, names))
+        .allMatch(name -> steps.mention(name.replaceAll(".*[.?=]|\"", "")), "in the upgrade steps");
     if (Boolean.getBoolean("rewrite")) {
       Files.write(file, document.publicNames());
     }
+  }
+
+  /// Whether it is a field of a removed schema, or a value of a removed field. The name of a
+  /// subtype needs a step of its own.
+  private static boolean wentWithItsOwner(String name, Set<String> names) {
+    var owner = name.contains("=") ? name.split("=", 2)[0] : name.split("\\.", 2)[0] + ".";
+    return !name.contains("/")
+        && !owner.endsWith(".type")
+        && names.stream().noneMatch(other -> other.startsWith(owner));
   }
 
   /// The console's types are generated from this file. `-Drewrite=true` updates it.

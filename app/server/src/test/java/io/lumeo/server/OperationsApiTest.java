@@ -197,8 +197,8 @@ class OperationsApiTest {
   @Test
   void overviewShowsRequiredActionsAndFreeSpace() throws Exception {
     var overview = one("GET", "/overview", "", 200);
-    var capacity = (Map<?, ?>) field(overview, "capacity");
-    assertThat((long) field(capacity, "sizeBytes"))
+    var capacity = (Map<?, ?>) field(overview, "space");
+    assertThat((long) field(capacity, "capacityBytes"))
         .isEqualTo(
             (long) field(capacity, "usedBytes")
                 + (long) field(capacity, "reservedBytes")
@@ -513,7 +513,20 @@ class OperationsApiTest {
     assertThat(get("/channels").toString()).contains("chat").doesNotContain("hunter2");
     assertThat(directory.resolve("conf.d/channels.yaml")).content().doesNotContain("hunter2");
     assertThat(directory.resolve("state/audit.jsonl")).content().doesNotContain("hunter2");
+    assertThat(send("POST", "/channels/chat/test", "").body())
+        .contains("\"channel\":\"chat\"")
+        .doesNotContain("delivered", "hunter2");
+    var mail =
+        "{'name': 'chat', 'kind': 'alertmanager', 'url': 'http://127.0.0.1:1', 'skipTest': true}";
+    assertThat(one("PUT", "/channels/chat", mail.replace('\'', '"'), 200))
+        .containsEntry("kind", "alertmanager")
+        .containsEntry("allAlerts", true);
+    var version = get("/configuration/versions").getFirst().get("number");
+
     assertThat(send("DELETE", "/channels/chat", "").statusCode()).isEqualTo(204);
+
+    one("POST", "/configuration/versions/%s/rollback".formatted(version), "", 200);
+    assertThat(get("/channels")).hasSize(1);
   }
 
   @ParameterizedTest

@@ -81,16 +81,16 @@ class PackagingIT {
   }
 
   /// The unit keeps only the privileges that LVM and its file systems need. The exposure score must
-  /// not exceed 5.8 of 10.
+  /// not exceed 6.2 of 10, of which 0.4 are for the kernel modules that LVM loads.
   @Test
   void agentDropsUnneededPrivileges() throws IOException, InterruptedException {
-    checkExposure(UNIT, 58);
+    checkExposure(UNIT, 62);
   }
 
   /// Beyond the agent's privileges, it may access the sockets of proxies. See decision 0043.
   @Test
   void helperDropsUnneededPrivileges() throws IOException, InterruptedException {
-    checkExposure(UNITS.resolve("lumeo-helper.service"), 59);
+    checkExposure(UNITS.resolve("lumeo-helper.service"), 63);
   }
 
   /// The network-facing service needs neither devices nor privileges.

@@ -52,7 +52,7 @@ class PoolHealthIT {
       assertThat(directory.resolve("state/audit.reserve")).hasSize(8L * MIB);
       assertThat(lumeo("doctor")).doesNotContain("disk");
 
-      lumeo("pool set --no-space-timeout 1");
+      lumeo("pool set no-space-timeout=1");
       var other = directory.resolve("other");
       Files.write(other, new byte[(int) directory.toFile().getUsableSpace() - 3 * MIB]);
       assertThat(doctor())
@@ -122,11 +122,11 @@ class PoolHealthIT {
   @Test
   void spaceIsReservedThroughTheCommandLineAndTheApi() throws Exception {
     try (var disk = SmallTmpfs.mount(directory, 128)) {
-      lumeo("pool create --data-size 32M --reserve-space");
+      lumeo("pool create --data-size 32M -O reserve-space=true");
       assertThat(allocatedMib()).isEqualTo(32);
       lumeo("volume create v 16M");
       try (var server = new Server("")) {
-        lumeo("pool set --reserve-space false");
+        lumeo("pool set reserve-space=false");
         assertThat(server.pool().reserveSpace()).isFalse();
         lumeo("pool extend --data-size 48M");
         assertThat(allocatedMib()).isEqualTo(32);
@@ -154,7 +154,7 @@ class PoolHealthIT {
       var move = "pool move %s --dry-run".formatted(images.resolve("new"));
       lumeo("pool create --data-size 64M --meta-size 4M");
       assertThat(flatOutput(move, directory)).contains("would move");
-      lumeo("pool set --reserve-space");
+      lumeo("pool set reserve-space=true");
       assertThat(flatOutput(move, directory)).contains("the pool needs 68");
     }
   }
@@ -175,7 +175,7 @@ class PoolHealthIT {
       assertThat(LumeoInProcess.run("pool create --dir DIR", old).exitCode()).isZero();
 
       assertThat(flatOutput("doctor", old)).contains("copy-on-write", "lumeo pool move");
-      assertThat(flatOutput("pool set --reserve-space", old))
+      assertThat(flatOutput("pool set reserve-space=true", old))
           .contains("copy-on-write", "lumeo pool move");
 
       var moved = directory.resolve("new");
@@ -249,7 +249,7 @@ class PoolHealthIT {
 
   @Test
   void slowWritesRaiseALatencyAlert() throws Exception {
-    lumeo("pool create --data-size 1M --no-space-timeout 1");
+    lumeo("pool create --data-size 1M -O no-space-timeout=1");
     lumeo("volume create slow 1G");
     try (var server = new Server("  rules: {latency-high: {for: 0s}}\n")) {
       await()
@@ -377,7 +377,7 @@ alerts:
     /// The free space on the console's first page.
     long freeBytes() throws IOException, InterruptedException {
       var capacity =
-          ApiClient.object(Objects.requireNonNull(api.ask("GET", "/overview", "").get("capacity")));
+          ApiClient.object(Objects.requireNonNull(api.ask("GET", "/overview", "").get("space")));
       return Long.parseLong(String.valueOf(capacity.get("freeBytes")));
     }
 

@@ -30,19 +30,16 @@ class PropertiesApiTest {
   }
 
   @Test
-  void releasedFieldsAndPropertiesAreTheSameValues() throws Exception {
+  void theApiAndTheCommandsSetTheSameProperties() throws Exception {
     var volume = SYSTEM + "/volumes/db";
     ok(
         "POST",
         SYSTEM + "/volumes",
-        "{'name':'db','sizeBytes':8388608,'quotaBytes':4194304,'properties':{'max-iops':500}}");
-    ok("PATCH", volume, "{'ioLimits':{'maxBytesPerSecond':1048576}}");
+        "{'name':'db','sizeBytes':8388608,'properties':{'quota':4194304,'max-iops':500}}");
+    ok("PATCH", volume, "{'properties':{'max-bandwidth':1048576}}");
     assertThat(ok("GET", volume, ""))
         .contains(
-            "'tags':[]",
-            "'quotaBytes':4194304",
-            "'ioLimits':{'maxIops':500,'maxBytesPerSecond':1048576}",
-            "'properties':{'max-bandwidth':1048576,'max-iops':500,'quota':4194304}");
+            "'tags':[]", "'properties':{'max-bandwidth':1048576,'max-iops':500,'quota':4194304}");
 
     ok("PATCH", volume, "{'properties':{'quota':'default','max-bandwidth':'2M'}}");
     assertThat(ok("GET", volume + "/properties", ""))

@@ -46,7 +46,9 @@ class ReplicaApiTest {
       var original = api.ask("GET", OFFICE + "/volumes/docs", "").get("uuid");
       var content = write(office, SIZE_BYTES);
       api.ask("POST", OFFICE + "/snapshots", "{\"name\": \"monday\", \"origin\": \"docs\"}");
-      api.ask("POST", OFFICE + "/snapshots/docs@monday/copy", "{\"system\": \"local\"}");
+      assertThat(api.ask("GET", OFFICE + "/snapshots/docs@latest", ""))
+          .containsEntry("name", "monday");
+      api.ask("POST", OFFICE + "/snapshots/docs@latest/copy", "{\"system\": \"local\"}");
       var _ = write(office, SIZE_BYTES); // never replicated
 
       assertThat(api.ask("POST", PROMOTE + "?dryRun=true", "{}"))

@@ -366,7 +366,8 @@ class ThirdPartyDriverTest {
     var task = "/tasks/" + api.ask("POST", copy, own, "Prefer", "respond-async").get("id");
     await().until(() -> !"running".equals(api.ask("GET", task, "").get("state")));
     assertThat(api.ask("GET", task, "")).containsEntry("state", "done").containsEntry("total", MIB);
-    assertThat(api.ask("GET", "/systems/own/snapshots/monday", "")).containsEntry("usedBytes", MIB);
+    assertThat(Json.at(api.ask("GET", "/systems/own/snapshots/monday", ""), "space", "usedBytes"))
+        .isEqualTo(MIB);
     assertThat(api.ask("GET", RACK + "/snapshots/monday", ""))
         .containsEntry("holders", List.of("copy-to-own"));
     assertThat(api.list("/audit?verb=snapshot.copy&result=done&actor=owner")).hasSize(1);

@@ -91,7 +91,7 @@ class UpIT {
       ok("snapshot create vol0 before", "snapshot 'before' taken");
       write(up, 2);
       ok("volume create more 1G", "volume 'more' of 1 GiB created");
-      ok("clone before copy", "'copy' is a clone of 'before'");
+      ok("volume clone before copy", "'copy' is a clone of 'before'");
       up.awaitNoClients();
       ok("snapshot rollback vol0 --to before --yes --no-safety", "'vol0' rolled back to 'before'");
       assertThat(read(up, 0)).isEqualTo(1);

@@ -39,6 +39,12 @@ public interface BlockDevice extends Closeable {
     return false;
   }
 
+  /// Whether [#extents] is cheap enough to precede a write. On ZFS it syncs the file, and on NFS it
+  /// writes its dirty pages.
+  default boolean findsHolesQuickly() {
+    return true;
+  }
+
   /// The optimal I/O size and alignment in bytes; not necessarily a power of two.
   default long preferredBlockBytes() {
     return 4096;

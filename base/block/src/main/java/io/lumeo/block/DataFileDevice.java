@@ -65,6 +65,11 @@ public abstract sealed class DataFileDevice implements BlockDevice
   }
 
   @Override
+  public boolean findsHolesQuickly() {
+    return file.findsHolesQuickly();
+  }
+
+  @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     file.extents(offset, lengthBytes, visitor);
   }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// An exclusive lock on a file or block device, held until it is closed or the process exits.
@@ -71,7 +72,7 @@ final class DeviceLock implements Closeable {
 
   private static @Nullable DeviceLock lock(
       NativeFileHandle descriptor, @Nullable DeviceNumber ownLoopDevice) throws IOException {
-    int result = descriptor.lock(LinuxSyscalls.LOCK_EX | LinuxSyscalls.LOCK_NB);
+    int result = tryLock(descriptor::lock);
     if (result == -Errno.EAGAIN) {
       throw new StorageException.Busy(
           "%s is in use by %s; stop it or use another pool"
@@ -86,6 +87,15 @@ final class DeviceLock implements Closeable {
     return backing.isPresent()
         ? lockBackingFile(descriptor.path(), number, backing.get())
         : claimLoopDevices(descriptor.path(), ownLoopDevice);
+  }
+
+  /// Returns the result of `flock`. NFS locks a file exclusively only if it is open for writing. A
+  /// reader there takes a shared lock, which excludes every writer as well.
+  static int tryLock(IntUnaryOperator flock) {
+    int result = flock.applyAsInt(LinuxSyscalls.LOCK_EX | LinuxSyscalls.LOCK_NB);
+    return result == -Errno.EBADF
+        ? flock.applyAsInt(LinuxSyscalls.LOCK_SH | LinuxSyscalls.LOCK_NB)
+        : result;
   }
 
   /// Prevents the kernel from using `file` through a loop device, where an active thin pool would

@@ -6,6 +6,7 @@ import io.lumeo.block.aio.IoResult;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -63,6 +64,7 @@ public final class FileDevice implements BlockDevice {
   private final NativeFileHandle descriptor;
   private final boolean readOnly;
   private final boolean regular;
+  private final boolean findsHolesQuickly;
   private volatile long sizeBytes;
 
   /// The lock on the backing file or loop devices, set by [#lockExclusively].
@@ -98,6 +100,7 @@ public final class FileDevice implements BlockDevice {
     this.descriptor = descriptor;
     this.readOnly = readOnly;
     this.regular = regular;
+    this.findsHolesQuickly = !regular || readOnly || descriptor.findsHolesQuickly();
     this.sizeBytes = sizeBytes;
   }
 
@@ -177,7 +180,10 @@ public final class FileDevice implements BlockDevice {
     var directory = Files.createTempDirectory("lumeo-scratch-");
     var file = directory.resolve("data");
     try {
-      return create(file, sizeBytes);
+      try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+        sparse.setLength(sizeBytes);
+      }
+      return of(new NativeFileHandle(file, LinuxSyscalls.O_RDWR), AccessMode.READ_WRITE);
     } finally {
       Files.deleteIfExists(file);
       Files.delete(directory);
@@ -253,7 +259,7 @@ public final class FileDevice implements BlockDevice {
   public static boolean isLocked(Path path) throws IOException {
     var probe = new NativeFileHandle(path, LinuxSyscalls.O_RDONLY);
     try {
-      return probe.lock(LinuxSyscalls.LOCK_EX | LinuxSyscalls.LOCK_NB) == -Errno.EAGAIN;
+      return DeviceLock.tryLock(probe::lock) == -Errno.EAGAIN;
     } finally {
       probe.close();
     }
@@ -754,6 +760,11 @@ public final class FileDevice implements BlockDevice {
         at = hole;
       }
     }
+  }
+
+  @Override
+  public boolean findsHolesQuickly() {
+    return findsHolesQuickly;
   }
 
   /// Whether the range is unallocated and therefore reads as zeroes; faster than reading it. Always

@@ -182,6 +182,14 @@ class NativeFileHandle {
     }
   }
 
+  boolean findsHolesQuickly() {
+    try {
+      return begin() && LinuxSyscalls.findsHolesQuickly(fd);
+    } finally {
+      end();
+    }
+  }
+
   boolean lacksDirectIo(long alignmentBytes) {
     try {
       return begin() && LinuxSyscalls.lacksDirectIo(fd, alignmentBytes);

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.FileDevice.AccessMode;
+import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -117,5 +120,15 @@ class DeviceLockTest {
   void aMissingFileCannotBeLocked() {
     assertThatThrownBy(() -> DeviceLock.acquire(directory.resolve("missing")))
         .isInstanceOf(StorageException.NotFound.class);
+  }
+
+  @Test
+  void aReaderOnNfsTakesASharedLock() {
+    IntUnaryOperator free = mode -> (mode & LinuxSyscalls.LOCK_EX) != 0 ? -Errno.EBADF : 0;
+    IntUnaryOperator served =
+        mode -> (mode & LinuxSyscalls.LOCK_EX) != 0 ? -Errno.EBADF : -Errno.EAGAIN;
+
+    assertThat(DeviceLock.tryLock(free)).isZero();
+    assertThat(DeviceLock.tryLock(served)).isEqualTo(-Errno.EAGAIN);
   }
 }

@@ -334,4 +334,19 @@ class LocalCommandRunnerTest {
         && !ProcessExitWaiter.awaitExit(
             ProcessHandle.of(Long.parseLong(pid)).orElseThrow(), Duration.ofSeconds(5));
   }
+
+  @Test
+  void anErrorKeepsTheCauseThatPrecedesTheAdvice() {
+    var stderr =
+        """
+          WARNING: Sum of all thin volume sizes exceeds the size of the pool.
+        modprobe: ERROR: could not insert 'dm_snapshot': Operation not permitted
+          snapshot: Required device-mapper target(s) not detected in your kernel.
+          Run `lvcreate --help' for more information.
+        """;
+
+    assertThat(new CommandResult(3, "", stderr, Duration.ZERO, false).errorLine())
+        .startsWith("modprobe: ERROR")
+        .endsWith("not detected in your kernel.");
+  }
 }

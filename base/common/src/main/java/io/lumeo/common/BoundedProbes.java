@@ -4,19 +4,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/// Runs queries that may hang in the kernel, where an interrupt has no effect, and waits for each
-/// only for a limited time. A query that has timed out is not started again until it has returned,
-/// so threads do not pile up. Thread-safe.
+/// Runs each query as a [BoundedCall]. A query that has timed out is not started again until it has
+/// returned, so threads do not pile up. Thread-safe.
 public final class BoundedProbes {
   private final Duration timeout;
-  private final Map<Object, Future<?>> overdue = new ConcurrentHashMap<>();
+  private final Map<Object, BoundedCall<?>> overdue = new ConcurrentHashMap<>();
 
   public BoundedProbes(Duration timeout) {
     this.timeout = timeout;
@@ -26,27 +20,21 @@ public final class BoundedProbes {
   ///
   /// @param subject equal for the queries that would hang for the same reason
   public <T> Optional<T> ask(Object subject, Supplier<T> query) {
-    overdue.values().removeIf(Future::isDone);
+    overdue.values().removeIf(BoundedCall::isDone);
     if (overdue.containsKey(subject)) {
       return Optional.empty();
     }
-    var task = new FutureTask<>(query::get);
-    Thread.ofPlatform().daemon().name("probe").start(task);
-    try {
-      return Optional.of(task.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
-    } catch (TimeoutException _) {
-      overdue.put(subject, task);
-      return Optional.empty();
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      return Optional.empty();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof Error error) {
-        throw error;
+    BoundedCall<T> call = BoundedCall.start("probe", query::get);
+    return switch (call.await(timeout)) {
+      case BoundedCall.Returned<T> returned -> Optional.of(returned.value());
+      case BoundedCall.Overdue<T> _ -> {
+        overdue.put(subject, call);
+        yield Optional.empty();
       }
-      throw e.getCause() instanceof RuntimeException failure
-          ? failure
-          : new IllegalStateException(e);
-    }
+      case BoundedCall.Interrupted<T> _ -> Optional.empty();
+      case BoundedCall.Threw<T>(Error error) -> throw error;
+      case BoundedCall.Threw<T>(RuntimeException failure) -> throw failure;
+      case BoundedCall.Threw<T>(var other) -> throw new IllegalStateException(other);
+    };
   }
 }

@@ -2,9 +2,10 @@ package io.lumeo.filesystem;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Reads the file system size from an ext or XFS superblock.
+/// Reads the type and the size of a file system from an ext or XFS superblock.
 ///
 /// @param bytes the first [#BYTES]
 public record FileSystemSuperblock(ByteBuffer bytes) {
@@ -20,6 +21,7 @@ public record FileSystemSuperblock(ByteBuffer bytes) {
   private static final int EXT_LOG_BLOCK_KIB = EXT + 24;
   private static final int EXT_MAGIC = EXT + 56;
   private static final int EXT_INCOMPATIBLE = EXT + 96;
+  private static final int EXT_JOURNAL_DEVICE = 0x8;
   private static final int EXT_64BIT = 0x80;
 
   /// `struct xfs_dsb`, big-endian: magic number, block size and data block count.
@@ -36,6 +38,16 @@ public record FileSystemSuperblock(ByteBuffer bytes) {
   /// Returns the file system size in bytes; empty if the superblock is not of that type.
   public OptionalLong sizeBytes(String type) {
     return type.equals("xfs") ? xfsSize() : extSize();
+  }
+
+  /// Returns the type that mounts it: `xfs`, or `ext4`, which also reads ext2 and ext3.
+  public Optional<String> driver() {
+    if (xfsSize().isPresent()) {
+      return Optional.of("xfs");
+    }
+    int features = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN).getInt(EXT_INCOMPATIBLE);
+    return Optional.of("ext4")
+        .filter(_ -> extSize().isPresent() && (features & EXT_JOURNAL_DEVICE) == 0);
   }
 
   private OptionalLong extSize() {

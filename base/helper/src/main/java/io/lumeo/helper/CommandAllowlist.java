@@ -145,6 +145,7 @@ public final class CommandAllowlist {
       cryptsetup resize [--key-file {KEY}]* {NAME}
       cryptsetup close {NAME}
       thin_ls -m --no-headers -o DEV,EXCLUSIVE_BYTES {DEVICE}
+      thin_delta -V
       thin_delta -m --thin1 {NUMBER} --thin2 {NUMBER} {DEVICE}
       thin_dump --metadata-snap {DEVICE}
       sh -c {TIMES_SCRIPT} sh {NUMBER} {DEVICE}
@@ -202,6 +203,8 @@ public final class CommandAllowlist {
       unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFE_OPTIONS} {CONTENT} {INSPECTION} sha256sum -- {RELATIVE_PATH}+
       mkdir -p -m 700 {ATTACHED}
       nbdfuse {NBD_FILE} {NBD_URI}
+      test -f {NBD_FILE}
+      blkid -p -o export -- {NBD_FILE}
       losetup --find --show {NBD_FILE}
       losetup --find --show --sector-size {NUMBER} {NBD_FILE}
       losetup --find --show --sector-size {NUMBER} {VOLUME_DEVICE}

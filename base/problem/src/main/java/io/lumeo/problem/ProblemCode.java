@@ -4,6 +4,7 @@ import static io.lumeo.problem.Severity.CRITICAL;
 import static io.lumeo.problem.Severity.INFO;
 import static io.lumeo.problem.Severity.WARNING;
 
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -40,6 +41,7 @@ public enum ProblemCode {
   FILE_SYSTEM_FULL(CRITICAL),
   VOLUME_SUSPENDED(CRITICAL),
   VOLUME_DEGRADED(WARNING),
+  VOLUME_AT_QUOTA(WARNING),
   ARRAY_DEGRADED(WARNING),
   PATH_FAILED(WARNING),
   DEVICE_RETURNED(WARNING),
@@ -86,6 +88,7 @@ public enum ProblemCode {
   MOUNT_FAILED(CRITICAL),
   MOUNT_WAITING(WARNING),
   MOUNT_UNSUPERVISED(WARNING),
+  SHARE_FAILED(WARNING),
   SWAP_ON_VOLUME(CRITICAL),
   POOL_DATA_DAMAGED(CRITICAL),
   POOL_CHECKSUMS_MISSING(WARNING),
@@ -165,6 +168,7 @@ public enum ProblemCode {
   VOLUME_WITHOUT_KEY(Category.DOCTOR, WARNING, null),
 
   // Only the doctor reads the LVM configuration of a host that mounts volumes.
+  PROGRAM_UNSUPPORTED(Category.DOCTOR, WARNING, null),
   LVM_SCANS_VOLUMES(Category.DOCTOR, WARNING, null),
 
   // Not an alert, because an administrator may have chosen it for the checksums of Btrfs.
@@ -246,7 +250,7 @@ public enum ProblemCode {
   CHANGED,
   KEY_REUSED,
   BAD_REQUEST,
-  @EnumFallback
+  @JsonEnumDefaultValue
   UNKNOWN,
 
   EVENT(Category.EVENT, INFO, null);

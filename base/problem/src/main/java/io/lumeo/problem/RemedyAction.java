@@ -1,12 +1,13 @@
 package io.lumeo.problem;
 
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import java.util.List;
 import java.util.TreeMap;
 
 /// The typed action of a [Remedy], with the names of its parameters.
 public enum RemedyAction {
   /// Only an instruction for the operator.
-  @EnumFallback
+  @JsonEnumDefaultValue
   NONE,
   /// Runs a third-party program, such as `lvs`.
   RUN_PROGRAM("command"),
@@ -114,7 +115,7 @@ public enum RemedyAction {
   FREE_FILE_SPACE,
   DELETE_DIRECTORY("path"),
   UNDELETE_DIRECTORY("path"),
-  UPLOAD_FILE,
+  UPLOAD_FILE("directory"),
   VERIFY_FILES,
   DELETE_FILES,
   CREATE_CLUSTER,

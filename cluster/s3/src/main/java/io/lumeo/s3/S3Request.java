@@ -2,6 +2,7 @@ package io.lumeo.s3;
 
 import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.checksum.ChecksumAlgorithm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -84,12 +85,23 @@ public record S3Request(
     var rest = new HashMap<String, String>();
     query.forEach((name, value) -> {
       var lower = name.toLowerCase(Locale.ROOT);
-      if (lower.startsWith("x-amz-")) {
-        all.putIfAbsent(lower, value);
-      } else {
+      if (!lower.startsWith("x-amz-")) {
         rest.put(name, value);
+      } else if (!isChecksumOfNothing(lower, value)) {
+        all.putIfAbsent(lower, value);
       }
     });
     return new S3Request(method, path, rest, all, body);
+  }
+
+  /// The JavaScript SDK presigns an upload before it has the body, with the checksum of an empty
+  /// one.
+  private static boolean isChecksumOfNothing(String header, String value) {
+    return ChecksumAlgorithm.ChecksumValue.find(Map.of(header, value))
+        .filter(it ->
+            it.equals(
+                new ChecksumAlgorithm.ChecksumValue(
+                    it.algorithm(), it.algorithm().compute(new byte[0]))))
+        .isPresent();
   }
 }

@@ -10,6 +10,8 @@ import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.TimedOut;
 import io.lumeo.block.StorageException.Unavailable;
+import io.lumeo.ceph.report.CephJsonValue;
+import io.lumeo.ceph.report.RbdNamespace;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -188,7 +190,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
   }
 
   private static int errno(CommandResult result) {
-    if (result.errorLine().equals("timed out")) {
+    if (result.stderr().lines().anyMatch(line -> line.strip().equals("timed out"))) {
       return 110;
     }
     return ERRNO

@@ -1,6 +1,10 @@
 package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.ceph.report.CephClusterStats;
+import io.lumeo.ceph.report.CephJsonValue;
+import io.lumeo.ceph.report.OsdMap;
+import io.lumeo.common.ProgramRequirement;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -217,6 +221,10 @@ record CephHealthChecker(
                   HumanFormat.sanitize(
                       version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
     }
+    daemons.fieldNames().stream()
+        .flatMap(version -> ProgramRequirement.CEPH.problem(version).stream())
+        .findFirst()
+        .ifPresent(problems::add);
     if (counts.size() > 1) {
       problems.add(
           ProblemCode.VERSIONS_MIXED,

@@ -3,6 +3,8 @@ package io.lumeo.ceph;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.OperationCounters;
+import io.lumeo.ceph.report.CephJsonValue;
+import io.lumeo.ceph.report.RbdNamespace;
 import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
 import java.util.ArrayList;

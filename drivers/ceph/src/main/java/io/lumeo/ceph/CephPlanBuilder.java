@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.ceph.report.OsdMap;
 import io.lumeo.common.json.Json;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.naming.VolumeRef;

@@ -2,6 +2,7 @@ package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.ceph.report.OsdMap;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;

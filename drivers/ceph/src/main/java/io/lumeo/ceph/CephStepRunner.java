@@ -3,6 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Busy;
 import io.lumeo.block.StorageException.TimedOut;
+import io.lumeo.ceph.report.OsdMap;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;

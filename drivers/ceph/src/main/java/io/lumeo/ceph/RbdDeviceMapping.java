@@ -1,6 +1,7 @@
 package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.ceph.report.CephJsonValue;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.filesystem.MountEntry;

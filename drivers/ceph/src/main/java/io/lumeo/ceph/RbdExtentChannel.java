@@ -3,6 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.ceph.report.CephJsonValue;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.VolumeRange;

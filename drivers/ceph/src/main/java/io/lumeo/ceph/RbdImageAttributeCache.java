@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toMap;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.ceph.report.RbdNamespace;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,8 @@
 package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.ceph.report.OsdMap;
+import io.lumeo.ceph.report.RbdNamespace;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

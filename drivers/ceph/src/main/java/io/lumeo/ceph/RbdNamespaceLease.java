@@ -3,6 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Busy;
 import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.ceph.report.RbdNamespace;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;

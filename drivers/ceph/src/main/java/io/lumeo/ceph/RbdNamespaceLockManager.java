@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.CommandFailed;
+import io.lumeo.ceph.report.RbdNamespace;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PoolLockManager;

@@ -1,6 +1,8 @@
 package io.lumeo.ceph;
 
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.ceph.report.RbdImage;
+import io.lumeo.ceph.report.RbdNamespace;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.naming.RbdAddress;
 import io.lumeo.storage.naming.VolumeTags;

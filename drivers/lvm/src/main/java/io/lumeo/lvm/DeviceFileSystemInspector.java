@@ -36,6 +36,12 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
     return BlkidResult.probe(host, device).type().equals(FileSystemInfo.ENCRYPTED);
   }
 
+  /// Whether a device or file is a physical volume, or a member of a RAID.
+  public static boolean isMemberDevice(HostCommandRunner host, String device)
+      throws StorageException {
+    return BlkidResult.probe(host, device).usage().equals("raid");
+  }
+
   /// Inspects an unencrypted device.
   ///
   /// @param writable whether the device may be modified, as a temporary clone may

@@ -76,7 +76,7 @@ class DeviceFaultsTest {
         /sys/block/loop0/loop/backing_file:/a (deleted)
         """);
     answers.put("dmsetup", "two: 0 16384 multipath 2 0 0 0 1 1 A 0 2 0 7:33 A 0 8:0 F 1\n");
-    assertThat(system.readHealthCheck().faults())
+    assertThat(((LvmMonitoring) system.monitoring()).readHealthCheck().faults())
         .allMatch(fault -> fault.physicalVolume().equals("pv"))
         .extracting(fault -> fault.kind() + " " + fault.device())
         .containsExactly(
@@ -90,7 +90,7 @@ class DeviceFaultsTest {
   @Test
   void warnsIfTheDeviceStackIsUnreadable() throws StorageException {
     answers.put("lsblk", "no JSON");
-    assertThat(system.readHealthCheck().warnings())
+    assertThat(((LvmMonitoring) system.monitoring()).readHealthCheck().warnings())
         .anyMatch(warning -> warning.subject().startsWith("cannot inspect the devices below"));
   }
 

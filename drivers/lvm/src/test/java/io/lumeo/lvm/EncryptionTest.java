@@ -145,7 +145,13 @@ class EncryptionTest {
     assertThat(volume.fileSystem().usage()).isNotNull();
     assertThat(system.inventory().volume("vg/other").orElseThrow().fileSystem().isLocked())
         .isTrue();
-    assertThat(system.readHealthCheck().state().contents().get(secret.uuid).sizeBytes())
+    assertThat(
+            ((LvmMonitoring) system.monitoring())
+                .readHealthCheck()
+                .state()
+                .contents()
+                .get(secret.uuid)
+                .sizeBytes())
         .as("with the header, as no growth was cut")
         .isEqualTo(200 * MIB);
     assertThat(volume.supports(StorageCapability.TRIM)).isFalse();
@@ -180,7 +186,7 @@ class EncryptionTest {
   void inspectsASnapshotWithItsKeyAndLocksItAgain() throws StorageException {
     var snapshot = snapshot();
     host.named("home").tagged(VolumeTags.keyFile(KEY));
-    assertThat(system.inspect(request(snapshot), ProgressMonitor.none()).passed()).isTrue();
+    assertThat(system.data().inspect(request(snapshot), ProgressMonitor.none()).passed()).isTrue();
     assertThat(ran())
         .hasSize(2)
         .anyMatch(line -> line.matches("cryptsetup open .* lumeo-verify-[0-9A-Z]{26}"))
@@ -191,7 +197,7 @@ class EncryptionTest {
   @Test
   void cannotInspectWithoutAKeyFile() {
     var snapshot = snapshot();
-    assertThatThrownBy(() -> system.inspect(request(snapshot), ProgressMonitor.none()))
+    assertThatThrownBy(() -> system.data().inspect(request(snapshot), ProgressMonitor.none()))
         .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("cannot inspect vg/night: it is encrypted")
         .hasMessageContaining("unlock-volume vg/home FILE");
@@ -204,7 +210,7 @@ class EncryptionTest {
     var night = snapshot().tagged(VolumeTags.copy("n"), VolumeTags.origin("far"));
     host.thin("before", "pool", 50)
         .tagged(VolumeTags.copy("b"), VolumeTags.origin("far"), VolumeTags.keyFile(KEY));
-    assertThat(system.inspect(request(night), ProgressMonitor.none()).passed()).isTrue();
+    assertThat(system.data().inspect(request(night), ProgressMonitor.none()).passed()).isTrue();
     assertThat(ran()).anyMatch(line -> line.contains("--key-file " + KEY));
   }
 

@@ -74,7 +74,9 @@ class InspectionTest {
     var snapshot = thinSnapshot("ext4");
     inside.exists("/restore/exists");
     var found =
-        system().inspect(request(snapshot.uuid, Path.of("/restore")), ProgressMonitor.none());
+        system()
+            .data()
+            .inspect(request(snapshot.uuid, Path.of("/restore")), ProgressMonitor.none());
     assertThat(found.checks())
         .extracting(CheckOutcome::check, CheckOutcome::passed)
         .containsExactly(
@@ -109,7 +111,7 @@ class InspectionTest {
             checksums,
             List.of("leads/device"),
             directory);
-    assertThat(system().inspect(request, ProgressMonitor.none()).checks())
+    assertThat(system().data().inspect(request, ProgressMonitor.none()).checks())
         .extracting(CheckOutcome::detail)
         .containsExactly(
             "ab12",
@@ -141,7 +143,7 @@ class InspectionTest {
         new SnapshotInspectionRequest(
                 thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null)
             .withDownloadTo(target);
-    var found = system().inspect(request, ProgressMonitor.none());
+    var found = system().data().inspect(request, ProgressMonitor.none());
     assertThat(found.checks()).extracting(CheckOutcome::detail).containsExactly(problem);
     assertThat(found.copied()).isEmpty();
     nothingIsLeft();
@@ -183,6 +185,7 @@ class InspectionTest {
     inside.partitions = List.of(types);
     var files = List.of("/etc/there", "2:/etc/other");
     return system()
+        .data()
         .inspect(
             new SnapshotInspectionRequest(
                 snapshot.uuid, true, List.of("/missing"), Map.of(), files, directory),
@@ -206,7 +209,8 @@ class InspectionTest {
         new SnapshotInspectionRequest(
             thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
     inside.answer(command, new CommandResult(exit, output, output, Duration.ZERO, false));
-    assertThat(system().inspect(request, ProgressMonitor.none()).verdict()).isEqualTo(verdict);
+    assertThat(system().data().inspect(request, ProgressMonitor.none()).verdict())
+        .isEqualTo(verdict);
   }
 
   @ParameterizedTest
@@ -224,7 +228,8 @@ class InspectionTest {
         "mount -t ext4",
         new CommandResult(32, "", "mount: wrong fs type, bad option", Duration.ZERO, false));
     inside.answer("e2fsck", new CommandResult(exit, output, "", Duration.ZERO, false));
-    assertThat(system().inspect(request, ProgressMonitor.none()).verdict()).isEqualTo(verdict);
+    assertThat(system().data().inspect(request, ProgressMonitor.none()).verdict())
+        .isEqualTo(verdict);
   }
 
   private SimulatedHost.LogicalVolume thinSnapshot(String type) {
@@ -237,7 +242,7 @@ class InspectionTest {
 
   private void nothingIsLeft() throws StorageException {
     assertThat(host.volumes.values()).noneMatch(lv -> lv.name.startsWith("lumeo-verify-"));
-    assertThat(system().unfinishedPlans()).isEmpty();
+    assertThat(system().recovery().unfinishedPlans()).isEmpty();
 
     assertThat(inside.lines("rmdir ")).isNotEmpty();
   }
@@ -246,6 +251,7 @@ class InspectionTest {
   void mountsXfsDespiteADuplicateUuid() throws StorageException {
     var found =
         system()
+            .data()
             .inspect(
                 new SnapshotInspectionRequest(
                     thinSnapshot("xfs").uuid,
@@ -271,6 +277,7 @@ class InspectionTest {
             1, "", "ALERT: valuable metadata changes in a log", Duration.ZERO, false));
     var found =
         system()
+            .data()
             .inspect(
                 new SnapshotInspectionRequest(
                     snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null),
@@ -287,7 +294,7 @@ class InspectionTest {
   void damageIsFound() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     inside.answer("e2fsck", new CommandResult(4, "", "bad block", Duration.ZERO, false));
-    var found = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
+    var found = system().data().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(found.checks().getFirst())
         .isEqualTo(
             new CheckOutcome(
@@ -299,10 +306,11 @@ class InspectionTest {
     var snapshot = thinSnapshot("ext4");
     inside.answer(
         "mount -t ext4", new CommandResult(32, "", "bad superblock", Duration.ZERO, false));
-    assertThat(system().inspect(request(snapshot.uuid, null), ProgressMonitor.none()).checks())
+    assertThat(
+            system().data().inspect(request(snapshot.uuid, null), ProgressMonitor.none()).checks())
         .allMatch(finding -> !finding.passed());
     snapshot.content = "btrfs";
-    var unknown = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
+    var unknown = system().data().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(unknown.passed()).isFalse();
     assertThat(unknown.checksWith(FAILED))
         .extracting(CheckOutcome::check)
@@ -315,7 +323,8 @@ class InspectionTest {
     var snapshot = thinSnapshot("ext4");
     inside.dieAt("e2fsck");
     var first = system();
-    assertThatThrownBy(() -> first.inspect(request(snapshot.uuid, null), ProgressMonitor.none()))
+    assertThatThrownBy(
+            () -> first.data().inspect(request(snapshot.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(SimulatedHost.SimulatedCrash.class);
     // Recreate the clone, as if the process had been killed before cleanup.
     var clone =
@@ -328,10 +337,11 @@ class InspectionTest {
     clone.open = true;
     inside.whenItRuns("rmdir", () -> clone.open = false);
     var second = system();
-    var left = second.unfinishedPlans();
+    var left = second.recovery().unfinishedPlans();
     assertThat(left).hasSize(1);
-    assertThat(second.unfinishedPlans(second.inventory())).hasSize(1);
-    assertThat(second.resume(left.getFirst(), ProgressMonitor.none()).volumes()).hasSize(1);
+    assertThat(second.recovery().unfinishedPlans(second.inventory())).hasSize(1);
+    assertThat(second.recovery().resume(left.getFirst(), ProgressMonitor.none()).volumes())
+        .hasSize(1);
     assertThat(host.find("lumeo-verify-left")).isEmpty();
     nothingIsLeft();
   }
@@ -349,7 +359,7 @@ class InspectionTest {
     var request =
         new SnapshotInspectionRequest(
             snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null);
-    assertThat(system().inspect(request, ProgressMonitor.none()).passed()).isTrue();
+    assertThat(system().data().inspect(request, ProgressMonitor.none()).passed()).isTrue();
     nothingIsLeft();
   }
 
@@ -364,8 +374,8 @@ class InspectionTest {
   void theCloneOfARunningInspectionIsNotALeftover() throws StorageException {
     var snapshot = thinSnapshot("ext4");
     var left = new ArrayList<UnfinishedPlan>();
-    inside.whenItRuns("e2fsck", () -> left.addAll(system().unfinishedPlans()));
-    system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
+    inside.whenItRuns("e2fsck", () -> left.addAll(system().recovery().unfinishedPlans()));
+    system().data().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(inside.lines("e2fsck")).isNotEmpty();
     assertThat(left).isEmpty();
     assertThat(directory.resolve("locks/host").toFile().list())
@@ -375,14 +385,16 @@ class InspectionTest {
   @Test
   void rejectsANonSnapshot() {
     var data = host.thick("data", 10).with("ext4", "/data");
-    assertThatThrownBy(() -> system().inspect(request(data.uuid, null), ProgressMonitor.none()))
+    assertThatThrownBy(
+            () -> system().data().inspect(request(data.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(StorageException.Unsupported.class);
-    assertThatThrownBy(() -> system().inspect(request("nothing", null), ProgressMonitor.none()))
+    assertThatThrownBy(
+            () -> system().data().inspect(request("nothing", null), ProgressMonitor.none()))
         .isInstanceOf(StorageException.NotFound.class);
     var overflowed = host.classic("snap", "data", 3);
     overflowed.invalid = true;
     assertThatThrownBy(
-            () -> system().inspect(request(overflowed.uuid, null), ProgressMonitor.none()))
+            () -> system().data().inspect(request(overflowed.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(StorageException.Refused.class);
   }
 

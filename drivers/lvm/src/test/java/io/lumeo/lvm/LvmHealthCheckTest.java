@@ -21,12 +21,10 @@ import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.ScriptedCommandRunner;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,15 +141,8 @@ class LvmHealthCheckTest {
   }
 
   private static LvmHealthCheck checkup(CommandRunner commands) throws StorageException {
-    var nowhere = Path.of("/nowhere");
-    return new LvmStorageSystem(
-            "host",
-            commands,
-            nowhere,
-            new LvmDriverConfig(0, nowhere, 50, 30, nowhere),
-            InstantSource.fixed(Instant.EPOCH),
-            new Random(1))
-        .readHealthCheck();
+    var tracker = new LvmHostTracker(commands, InstantSource.fixed(Instant.EPOCH));
+    return new LvmMonitoring("host", tracker).readHealthCheck();
   }
 
   private static LogicalVolumeRow row(LvmHealthCheckContext host, String name) {

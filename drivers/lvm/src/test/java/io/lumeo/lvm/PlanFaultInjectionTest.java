@@ -63,7 +63,7 @@ class PlanFaultInjectionTest {
     boolean succeeded = apply(first, plan);
     host.heal();
     if (!succeeded && !host.shape().equals(before)) {
-      assertThat(isDone(plan) || !first.unfinishedPlans().isEmpty())
+      assertThat(isDone(plan) || !first.recovery().unfinishedPlans().isEmpty())
           .as("half done and not reported")
           .isTrue();
     }
@@ -78,7 +78,7 @@ class PlanFaultInjectionTest {
     endAll(second, random);
 
     assertThat(unjournaled).as("done without the journal's knowledge").isEmpty();
-    assertThat(second.unfinishedPlans()).isEmpty();
+    assertThat(second.recovery().unfinishedPlans()).isEmpty();
     noLockIsLeft();
     everythingIsWhole(host, change);
   }
@@ -255,7 +255,7 @@ class PlanFaultInjectionTest {
 
   private static void endAll(LvmStorageSystem system, Random random) {
     try {
-      for (var unfinished : system.unfinishedPlans()) {
+      for (var unfinished : system.recovery().unfinishedPlans()) {
         end(system, unfinished, random.nextBoolean());
       }
     } catch (StorageException | SimulatedCrash e) {
@@ -268,14 +268,14 @@ class PlanFaultInjectionTest {
       throws StorageException {
     if (back) {
       try {
-        assertThat(system.undo(unfinished, ProgressMonitor.none()).result())
+        assertThat(system.recovery().undo(unfinished, ProgressMonitor.none()).result())
             .isEqualTo(Result.UNDONE);
         return;
       } catch (StorageException.Refused irreversible) {
         assertThat(irreversible).hasMessageContaining("finish the plan");
       }
     }
-    system.resume(unfinished, ProgressMonitor.none());
+    system.recovery().resume(unfinished, ProgressMonitor.none());
   }
 
   private void noLockIsLeft() throws StorageException {

@@ -111,12 +111,12 @@ class SnapshotSpaceTest {
 
   @Test
   void countsExclusiveAndSupersededBlocks() throws StorageException {
-    assertThat(lvm.snapshotSpace(uuid("pool")))
+    assertThat(lvm.space().snapshotSpace(uuid("pool")))
         .containsExactly(new ReclaimableSnapshotSpace(uuid("home-snap"), 1310720, 50 * 65536));
     assertThat(asked.getFirst()).isEqualTo("dmsetup message vg-pool-tpool 0 reserve_metadata_snap");
     assertThat(asked.get(1)).endsWith("/dev/mapper/vg-pool_tmeta");
     assertThat(asked.getLast()).isEqualTo("dmsetup message vg-pool-tpool 0 release_metadata_snap");
-    assertThat(lvm.snapshotSpace("no-pool")).isEmpty();
+    assertThat(lvm.space().snapshotSpace("no-pool")).isEmpty();
     assertThat(host.changes).isEmpty();
   }
 
@@ -124,7 +124,8 @@ class SnapshotSpaceTest {
   void countsExclusiveBytesOfAnyVolume() throws StorageException {
     var thick = host.thick("thick", 10).uuid;
     var expected = Map.of(uuid("home"), 3276800L, uuid("home-snap"), 1310720L, thick, 40L << 20);
-    assertThat(lvm.exclusiveBytes(expected.keySet(), ProgressMonitor.none())).isEqualTo(expected);
+    assertThat(lvm.space().exclusiveBytes(expected.keySet(), ProgressMonitor.none()))
+        .isEqualTo(expected);
     assertThat(held).isFalse();
   }
 
@@ -132,10 +133,10 @@ class SnapshotSpaceTest {
   void releasesTheMetadataSnapshotOnFailure() throws StorageException {
     failing = "thin_ls";
     var pool = uuid("pool");
-    assertThatThrownBy(() -> lvm.snapshotSpace(pool)).hasMessageContaining("thin_ls");
+    assertThatThrownBy(() -> lvm.space().snapshotSpace(pool)).hasMessageContaining("thin_ls");
     assertThat(held).isFalse();
     failing = "thin_delta";
-    assertThat(lvm.snapshotSpace(pool))
+    assertThat(lvm.space().snapshotSpace(pool))
         .as("what is its alone is the least that it gives back")
         .containsExactly(new ReclaimableSnapshotSpace(uuid("home-snap"), 1310720, 1310720));
     assertThat(held).isFalse();
@@ -145,11 +146,11 @@ class SnapshotSpaceTest {
   void releasesOnlyItsOwnLeftoverReservation() throws Exception {
     var pool = uuid("pool");
     held = true;
-    assertThatThrownBy(() -> lvm.snapshotSpace(pool)).hasMessageContaining("busy");
+    assertThatThrownBy(() -> lvm.space().snapshotSpace(pool)).hasMessageContaining("busy");
     assertThat(held).as("somebody else reads them").isTrue();
     var mark = directory.resolve("metadata-snapshots/here").resolve(pool);
     Files.writeString(mark, "");
-    assertThat(lvm.snapshotSpace(pool)).hasSize(1);
+    assertThat(lvm.space().snapshotSpace(pool)).hasSize(1);
     assertThat(held).isFalse();
     assertThat(mark).doesNotExist();
   }
@@ -162,10 +163,10 @@ class SnapshotSpaceTest {
     held = true;
     host.lose(host.named("home-snap"));
     try (var _ = new PoolLockManager(directory.resolve("locks/here")).acquire(uuid("pool"), "it")) {
-      lvm.unfinishedPlans();
+      lvm.recovery().unfinishedPlans();
       assertThat(held).as("another process still reads").isTrue();
     }
-    lvm.unfinishedPlans();
+    lvm.recovery().unfinishedPlans();
     assertThat(held).isFalse();
     assertThat(mark).doesNotExist();
   }
@@ -178,7 +179,7 @@ class SnapshotSpaceTest {
     Files.writeString(mark, "");
     held = true;
     host.named("pool").metadata = "90.00";
-    assertThatThrownBy(() -> lvm.snapshotSpace(pool))
+    assertThatThrownBy(() -> lvm.space().snapshotSpace(pool))
         .hasMessageContaining("could fill up while it is read");
     assertThat(held).isFalse();
     assertThat(mark).doesNotExist();
@@ -188,7 +189,7 @@ class SnapshotSpaceTest {
   void aPoolWhoseMetadataCouldFillMeanwhileIsNotRead() throws StorageException {
     host.named("pool").metadata = "75.01";
     var pool = uuid("pool");
-    assertThatThrownBy(() -> lvm.snapshotSpace(pool))
+    assertThatThrownBy(() -> lvm.space().snapshotSpace(pool))
         .hasMessageContaining("could fill up while it is read");
     assertThat(asked).isEmpty();
   }

@@ -1,10 +1,10 @@
 package io.lumeo.pools;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.holder.VolumeHolders;
-import io.lumeo.common.json.JsonFields;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.VolumeRange;
-import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.SortedSet;
@@ -38,7 +38,7 @@ public sealed interface PoolAction {
       SortedSet<String> tags,
       @Nullable Long quotaBytes,
       String plan,
-      @OmitIfNull @Nullable String uuid)
+      @JsonInclude(NON_NULL) @Nullable String uuid)
       implements PoolAction {}
 
   /// Removes a volume that the plan created.
@@ -84,8 +84,7 @@ public sealed interface PoolAction {
   record ExtendMetadata(long sizeBytes) implements PoolAction {}
 
   /// Sets properties of the pool.
-  record Configure(@JsonFields(PropertyForms.Plain.class) PropertyValues properties)
-      implements PoolAction {}
+  record Configure(PropertyValues properties) implements PoolAction {}
 
   /// Sends a dm-thin message to the pool.
   record Message(String text) implements PoolAction {}

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
@@ -19,6 +20,7 @@ import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.ThinDeviceId;
@@ -290,10 +292,29 @@ final class PoolInventoryMapper {
               .formatted(volume.externalOrigin()));
     }
     var found = damagedRanges.get(volume.id());
-    return found == null || !health.isOk()
-        ? health
+    if (!health.isOk()) {
+      return health;
+    } else if (found != null) {
+      return new HealthStatus(
+          HealthStatus.State.WARNING, "it is damaged at " + DamageMark.describe(found));
+    }
+    return quotaHealth(volume);
+  }
+
+  /// A quota matters only while the volume can be written to, and has blocks that are not mapped.
+  private HealthStatus quotaHealth(ThinVolume volume) {
+    var quota = volume.quotaBytes();
+    long mapped = state.mappedBytes(volume);
+    return quota == null
+            || VolumeTags.isInTrash(volume.tags())
+            || volume.isSnapshot()
+            || mapped >= volume.sizeBytes()
+            || mapped + state.pool().status().dataBlockBytes() <= quota
+        ? HealthStatus.ok()
         : new HealthStatus(
-            HealthStatus.State.WARNING, "it is damaged at " + DamageMark.describe(found));
+            HealthStatus.State.WARNING,
+            "it has reached its quota of %s, so writes to new blocks fail; raise the quota, or trim the volume"
+                .formatted(HumanFormat.bytes(quota)));
   }
 
   /// Snapshots are served by name but are not listed as exports. So every address is that of any

@@ -10,7 +10,10 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
+import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanStepRunner;
 import io.lumeo.storage.plan.SizeDiff;
@@ -44,6 +47,22 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
     this.plan = plan;
     this.before = before;
     this.now = before;
+  }
+
+  /// Returns the executor of a plan with several steps.
+  ///
+  /// @param state the current pool state
+  static PlanExecutor<PoolPlanStep> executor(
+      PoolHandle pool,
+      PoolState state,
+      InstantSource clock,
+      PlanJournal<PoolPlanStep> journal,
+      PlanJournalEntry<PoolPlanStep> entry,
+      ProgressMonitor progress) {
+    var steps =
+        new PoolStepRunner(
+            pool, clock, new PlanId(entry.id()), entry.draft().plan().change(), state);
+    return new PlanExecutor<>(steps, journal, progress, entry);
   }
 
   /// Runs a single-step plan. The step is one atomic commit, so no journal is needed and the

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param errorIfNoSpace whether writes fail immediately when the pool is full
 /// @param noSpaceTimeoutSeconds how long they wait otherwise; 0 for no timeout
 /// @param commitPeriodSeconds the longest time that a change stays uncommitted without a flush
-/// @param reserveSpace whether the whole data file stays allocated; null from an older server
+/// @param reserveSpace whether the whole data file stays allocated
 /// @param autoExtendStepBytes the next auto-extend step, or null if disabled
 /// @param autoExtendMaximumBytes the auto-extend limit, or null
 /// @param autoExtendAtPercent the usage that triggers an extension; null unless the step is a
@@ -54,7 +54,7 @@ public record ThinPoolView(
     boolean errorIfNoSpace,
     long noSpaceTimeoutSeconds,
     long commitPeriodSeconds,
-    @Nullable Boolean reserveSpace,
+    boolean reserveSpace,
     @Nullable Long autoExtendStepBytes,
     @Nullable Long autoExtendMaximumBytes,
     @Nullable Integer autoExtendAtPercent,

@@ -104,7 +104,7 @@ final class VolumeIndex {
           liveSnapshots + (isSnapshot && !one.isInTrash() ? sign : 0),
           damaged + (one.isDamaged() ? sign : 0),
           virtualBytes.add(bytes),
-          isSnapshot ? provisionedBytes : provisionedBytes.add(bytes));
+          isSnapshot || one.isInTrash() ? provisionedBytes : provisionedBytes.add(bytes));
     }
 
     PoolContents toContents(boolean sharesBlocks) {

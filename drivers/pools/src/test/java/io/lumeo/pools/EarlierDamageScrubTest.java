@@ -182,7 +182,8 @@ class EarlierDamageScrubTest extends ScrubFixture {
     long bad = position("one", 3 * BLOCK);
     data.inject(DiskFault.inRange(DiskFault.Operation.READ, bad + 4096, 512));
 
-    var checksums = system.checksums(uuid("one"), List.of(new VolumeRange(0, SIZE)), SIZE / 2);
+    var checksums =
+        system.scrub().checksums(uuid("one"), List.of(new VolumeRange(0, SIZE)), SIZE / 2);
 
     assertThat(checksums)
         .startsWith(DataChecksums.UNREADABLE)
@@ -278,8 +279,10 @@ class EarlierDamageScrubTest extends ScrubFixture {
     var fingerprint = DataChecksums.fingerprint(DataChecksums.ofSectors(written));
     var other = Base64.getEncoder().encodeToString(bytes(512));
 
-    assertThat(system.repair(uuid("v"), new DataRepair(0, fingerprint, other, false))).isFalse();
-    assertThat(system.repair(uuid("one"), new DataRepair(0, fingerprint, other, true))).isFalse();
+    assertThat(system.scrub().repair(uuid("v"), new DataRepair(0, fingerprint, other, false)))
+        .isFalse();
+    assertThat(system.scrub().repair(uuid("one"), new DataRepair(0, fingerprint, other, true)))
+        .isFalse();
     assertThat(read("v")).isEqualTo(with(0, written));
   }
 

@@ -57,7 +57,9 @@ class PoolInspectionTest {
         SnapshotInspectionRequest wanted,
         ProgressMonitor progress)
         throws IOException {
-      assertThat(another().unfinishedPlans()).as("others see that somebody is at it").isEmpty();
+      assertThat(another().recovery().unfinishedPlans())
+          .as("others see that somebody is at it")
+          .isEmpty();
       if (fails) {
         throw new CommandFailed("nbdfuse is not there");
       }
@@ -108,17 +110,17 @@ class PoolInspectionTest {
 
   @Test
   void hostSeesSnapshotContent() throws Exception {
-    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
+    assertThat(system.data().inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
     assertThat(host.seen).containsExactly(5);
     assertThat(pool.read("s")).isEqualTo(5);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
-    assertThat(system.unfinishedPlans()).isEmpty();
+    assertThat(system.recovery().unfinishedPlans()).isEmpty();
   }
 
   @Test
   void failedInspectionLeavesNothing() throws Exception {
     host.fails = true;
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
+    assertThatThrownBy(() -> system.data().inspect(request, ProgressMonitor.none()))
         .isInstanceOf(CommandFailed.class);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
   }
@@ -134,7 +136,7 @@ class PoolInspectionTest {
     var clone = new Change.CreateClone(request.snapshot(), "c", true, FaultInjectingPool.tags());
     assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageException.OutOfSpace.class);
 
-    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
+    assertThat(system.data().inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
     assertThat(host.seen).containsExactly(5);
     assertThat(names()).containsExactlyInAnyOrder("v", "s", "big");
   }
@@ -142,13 +144,13 @@ class PoolInspectionTest {
   @Test
   void aSnapshotThatIsGoneIsNotFound() {
     var gone = new SnapshotInspectionRequest("gone", true, List.of(), Map.of(), List.of(), null);
-    assertThatThrownBy(() -> system.inspect(gone, ProgressMonitor.none()))
+    assertThatThrownBy(() -> system.data().inspect(gone, ProgressMonitor.none()))
         .isInstanceOf(NotFound.class);
   }
 
   @Test
   void unsupportedInspectionGivesAdvice() {
-    assertThatThrownBy(() -> pool.system.inspect(request, ProgressMonitor.none()))
+    assertThatThrownBy(() -> pool.system.data().inspect(request, ProgressMonitor.none()))
         .isInstanceOf(Unsupported.class)
         .hasMessageContaining("mount-volume");
   }
@@ -156,32 +158,34 @@ class PoolInspectionTest {
   @Test
   void leftoversOfAKilledInspectionAreRemoved() throws Exception {
     pool.injectFaultAt(1, Fault.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
+    assertThatThrownBy(() -> system.data().inspect(request, ProgressMonitor.none()))
         .isInstanceOf(SimulatedCrash.class);
     pool.clearFault();
     assertThat(names()).hasSize(3);
 
     var restarted = another();
-    assertThat(restarted.unfinishedPlans(restarted.inventory()))
+    assertThat(restarted.recovery().unfinishedPlans(restarted.inventory()))
         .hasSize(1)
         .allMatch(left -> left.plan().change() instanceof Change.Purge);
-    for (var left : restarted.unfinishedPlans()) {
-      restarted.resume(left, ProgressMonitor.none());
+    for (var left : restarted.recovery().unfinishedPlans()) {
+      restarted.recovery().resume(left, ProgressMonitor.none());
     }
     assertThat(host.taken).hasSize(1);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
-    assertThat(restarted.unfinishedPlans()).isEmpty();
-    assertThat(restarted.unfinishedPlans(restarted.inventory())).isEmpty();
+    assertThat(restarted.recovery().unfinishedPlans()).isEmpty();
+    assertThat(restarted.recovery().unfinishedPlans(restarted.inventory())).isEmpty();
   }
 
   @Test
   void aCloneThatIsGoneNeedsNoRemoval() throws Exception {
     pool.injectFaultAt(1, Fault.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
+    assertThatThrownBy(() -> system.data().inspect(request, ProgressMonitor.none()))
         .isInstanceOf(SimulatedCrash.class);
     pool.clearFault();
-    var left = another().unfinishedPlans().getLast();
-    assertThat(another().resume(left, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
-    assertThat(another().resume(left, ProgressMonitor.none()).result()).isEqualTo(Result.UNCHANGED);
+    var left = another().recovery().unfinishedPlans().getLast();
+    assertThat(another().recovery().resume(left, ProgressMonitor.none()).result())
+        .isEqualTo(Result.DONE);
+    assertThat(another().recovery().resume(left, ProgressMonitor.none()).result())
+        .isEqualTo(Result.UNCHANGED);
   }
 }

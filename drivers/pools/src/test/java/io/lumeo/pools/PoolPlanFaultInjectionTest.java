@@ -189,7 +189,7 @@ class PoolPlanFaultInjectionTest {
       var plan = pool.system.plan(scenario.wanted().in(pool));
       var before = captureState(pool, plan);
       assertThat(pool.apply(plan).result()).isEqualTo(Result.DONE);
-      assertThat(pool.system.unfinishedPlans()).isEmpty();
+      assertThat(pool.system.recovery().unfinishedPlans()).isEmpty();
       assertThat(captureState(pool, plan)).isNotEqualTo(before);
       return captureState(pool, plan);
     }
@@ -214,7 +214,7 @@ class PoolPlanFaultInjectionTest {
         }
         trial.run(pool, plan, before, after);
         assertThat(pool.faultWasInjected()).isTrue();
-        assertThat(pool.another().unfinishedPlans()).isEmpty();
+        assertThat(pool.another().recovery().unfinishedPlans()).isEmpty();
       }
     }
   }
@@ -232,7 +232,7 @@ class PoolPlanFaultInjectionTest {
                 assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(SimulatedCrash.class);
                 assertThat(captureState(pool, plan)).as("nobody cleans up").isNotNull();
                 var restarted = pool.another();
-                var left = restarted.unfinishedPlans();
+                var left = restarted.recovery().unfinishedPlans();
                 if (plan.steps().size() == 1) {
                   assertThat(captureState(pool, plan))
                       .isEqualTo(kill == Fault.DIES_AFTER ? after : before);
@@ -240,11 +240,15 @@ class PoolPlanFaultInjectionTest {
                 }
                 assertThat(left).hasSize(1);
                 assertThat(left.getFirst().plan()).isEqualTo(plan.withMessages(null));
-                var outcome = restarted.resume(left.getFirst(), ProgressMonitor.none());
+                var outcome = restarted.recovery().resume(left.getFirst(), ProgressMonitor.none());
                 assertThat(outcome.plan()).isEqualTo(plan.id());
                 assertThat(captureState(pool, plan))
                     .isEqualTo(outcome.result() == Result.DONE ? after : before);
-                assertThat(restarted.resume(left.getFirst(), ProgressMonitor.none()).result())
+                assertThat(
+                        restarted
+                            .recovery()
+                            .resume(left.getFirst(), ProgressMonitor.none())
+                            .result())
                     .isEqualTo(Result.UNCHANGED);
               });
       assertThat(tried).isPositive();
@@ -262,11 +266,11 @@ class PoolPlanFaultInjectionTest {
           assertThatThrownBy(() -> pool.apply(plan))
               .isInstanceOf(StorageException.class)
               .hasMessageContaining("not today");
-          var left = pool.system.unfinishedPlans();
+          var left = pool.system.recovery().unfinishedPlans();
           if (left.isEmpty()) {
             assertThat(captureState(pool, plan)).isEqualTo(before);
           } else {
-            pool.system.resume(left.getFirst(), ProgressMonitor.none());
+            pool.system.recovery().resume(left.getFirst(), ProgressMonitor.none());
             assertThat(captureState(pool, plan)).isEqualTo(after);
           }
         });
@@ -300,12 +304,13 @@ class PoolPlanFaultInjectionTest {
             pool.clearFault();
             return;
           }
-          var left = pool.system.unfinishedPlans();
+          var left = pool.system.recovery().unfinishedPlans();
           assertThat(left).hasSize(1);
-          assertThatThrownBy(() -> pool.system.resume(left.getFirst(), ProgressMonitor.none()))
+          assertThatThrownBy(
+                  () -> pool.system.recovery().resume(left.getFirst(), ProgressMonitor.none()))
               .isInstanceOf(Unavailable.class);
           pool.clearFault();
-          var outcome = pool.system.resume(left.getFirst(), ProgressMonitor.none());
+          var outcome = pool.system.recovery().resume(left.getFirst(), ProgressMonitor.none());
           assertThat(captureState(pool, plan))
               .isEqualTo(outcome.result() == Result.DONE ? after : before);
         });
@@ -320,14 +325,14 @@ class PoolPlanFaultInjectionTest {
         (pool, plan, before, after) -> {
           assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(SimulatedCrash.class);
           var restarted = pool.another();
-          var left = restarted.unfinishedPlans().getFirst();
+          var left = restarted.recovery().unfinishedPlans().getFirst();
           try {
-            var outcome = restarted.undo(left, ProgressMonitor.none());
+            var outcome = restarted.recovery().undo(left, ProgressMonitor.none());
             assertThat(outcome.result()).isEqualTo(Result.UNDONE);
             assertThat(captureState(pool, plan)).isEqualTo(before);
           } catch (Refused nothingUndoesIt) {
             assertThat(nothingUndoesIt).hasMessageContaining("finish the plan");
-            restarted.resume(left, ProgressMonitor.none());
+            restarted.recovery().resume(left, ProgressMonitor.none());
             assertThat(captureState(pool, plan)).isEqualTo(after);
           }
         });
@@ -343,7 +348,9 @@ class PoolPlanFaultInjectionTest {
       pool.volumes.delete("s", io.lumeo.thin.PoolProgressMonitor.NONE);
       var restarted = pool.another();
       var outcome =
-          restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
+          restarted
+              .recovery()
+              .resume(restarted.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.UNDONE);
       assertThat(pool.has("before")).isFalse();
       assertThat(pool.read("v")).isEqualTo(2);
@@ -360,7 +367,10 @@ class PoolPlanFaultInjectionTest {
       pool.createUnmanaged("s");
       var restarted = pool.another();
       assertThatThrownBy(() ->
-              restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none()))
+              restarted
+                  .recovery()
+                  .resume(
+                      restarted.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none()))
           .hasMessageContaining("'s' was renamed to 'wanted'");
       assertThat(pool.has("s")).isTrue();
     }
@@ -375,7 +385,9 @@ class PoolPlanFaultInjectionTest {
       pool.write("v", 9); // by a client, before anybody looks for unfinished plans
       var restarted = pool.another();
       var outcome =
-          restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
+          restarted
+              .recovery()
+              .resume(restarted.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.DONE);
       assertThat(pool.read("v")).isEqualTo(9);
     }
@@ -390,7 +402,7 @@ class PoolPlanFaultInjectionTest {
       assertThatThrownBy(() -> pool.apply(plan))
           .isInstanceOf(PartiallyApplied.class)
           .hasMessageContaining("is partially applied");
-      assertThat(pool.system.unfinishedPlans().getFirst().stepsDone()).isEqualTo(1);
+      assertThat(pool.system.recovery().unfinishedPlans().getFirst().stepsDone()).isEqualTo(1);
     }
   }
 
@@ -400,7 +412,7 @@ class PoolPlanFaultInjectionTest {
       var plan = pool.system.plan(new Change.Trim(pool.uuid("v")));
       pool.injectFaultAt(0, Fault.DIES_AFTER);
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(SimulatedCrash.class);
-      assertThat(pool.another().unfinishedPlans()).isEmpty();
+      assertThat(pool.another().recovery().unfinishedPlans()).isEmpty();
     }
   }
 

@@ -11,8 +11,14 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.VerificationDepth;
+import io.lumeo.storage.ForwardingDataAccess;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -22,6 +28,8 @@ import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -29,11 +37,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -260,7 +270,7 @@ class PoolReplicationTest {
   @Test
   void onlyIncompleteCopiesAreWritableAndCanBeAborted() throws Exception {
     var all = List.of(new VolumeRange(0, MIB));
-    assertThatThrownBy(() -> here.system.open(here.volume("v").uuid(), all, true))
+    assertThatThrownBy(() -> here.system.data().open(here.volume("v").uuid(), all, true))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("not an incomplete copy");
     var begin =
@@ -274,7 +284,7 @@ class PoolReplicationTest {
                     there.pool(), "d", MIB, uuid, "next", "volume", there.now, new TreeSet<>())))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("incomplete copy");
-    try (var parts = there.system.open(uuid, all, true)) {
+    try (var parts = there.system.data().open(uuid, all, true)) {
       parts.write(0, ByteBuffer.wrap(new byte[] {1}));
       // The agent polls the pool concurrently, and its files can be open only once.
       assertThat(there.volume("c").data().usedBytes()).isEqualTo(BLOCK);
@@ -285,5 +295,107 @@ class PoolReplicationTest {
     assertThat(there.volume("c").data().usedBytes()).isZero();
     there.apply(new Change.Purge(uuid));
     assertThat(there.system.basicInventory().volume(uuid)).isEmpty();
+  }
+
+  @SeededTest(seeds = 3, nightly = 50)
+  void recordedDigestsAreEqualOnlyForEqualData(Random random) throws IOException {
+    here.write(0, 2 * MIB, random);
+    var snapshot = here.snapshot("first");
+    var copy = copy(snapshot, ProgressMonitor.none()).volume();
+    int changed = random.nextInt(2 * MIB);
+    here.write(changed, 1, random);
+    var now = here.content("v");
+    var before = here.content("first");
+
+    for (int i = 0; i < 20; i++) {
+      int begin = random.nextInt(changed / 4096 + 1) * 4096;
+      int end = begin + random.nextInt(1, 2 * MIB / 4096 - begin / 4096 + 1) * 4096;
+      var range = List.of(new VolumeRange(begin, end - begin));
+      var copied = there.system.data().recordedDigest(copy, range);
+
+      assertThat(copied)
+          .isPresent()
+          .isEqualTo(here.system.data().recordedDigest(snapshot.uuid(), range));
+      assertThat(copied.equals(here.system.data().recordedDigest(here.volume("v").uuid(), range)))
+          .isEqualTo(Arrays.equals(now, begin, end, before, begin, end));
+    }
+    assertThat(there.system.data().recordedDigest(copy, List.of(new VolumeRange(MIB, 2 * MIB))))
+        .isEmpty();
+    assertThat(there.system.data().recordedDigest(copy, List.of(new VolumeRange(512, 4096))))
+        .isEmpty();
+  }
+
+  @Test
+  void aCopyReadsItsDataOnce() throws IOException {
+    here.write(0, 2 * MIB, new Random(1));
+    var snapshot = here.snapshot("first");
+    var opened = new ArrayList<Boolean>();
+    UnaryOperator<StorageSystem> watched =
+        pool ->
+            new ForwardingStorageSystem(pool) {
+              @Override
+              public VolumeDataAccess data() {
+                return new ForwardingDataAccess(system) {
+                  @Override
+                  public VolumeRangeChannel open(
+                      String volume, List<VolumeRange> parts, boolean writable)
+                      throws StorageException {
+                    opened.add(writable);
+                    return super.open(volume, parts, writable);
+                  }
+                };
+              }
+            };
+
+    var _ =
+        new SnapshotCopier(
+                watched.apply(here.system),
+                watched.apply(there.system),
+                (on, change) -> on.apply(on.plan(change), ProgressMonitor.none()))
+            .copy(
+                new SnapshotCopyRequest(
+                    snapshot.uuid(), there.pool(), "first", new TreeSet<>(), "copies"),
+                ProgressMonitor.none());
+
+    assertThat(opened).containsExactly(false, true);
+  }
+
+  @Test
+  void aCopyThatReplacesItsSourceFindsAWriteThatTheDiskLost() throws IOException {
+    here.write(0, 2 * MIB, new Random(1));
+    var request =
+        new SnapshotCopyRequest(
+            here.snapshot("first").uuid(),
+            there.pool(),
+            "first",
+            new TreeSet<>(),
+            "copies",
+            VerificationDepth.DISKS);
+    var isLosing = new AtomicBoolean(true);
+    var copier =
+        new SnapshotCopier(
+            here.system,
+            there.system,
+            (on, change) -> {
+              var outcome = on.apply(on.plan(change), ProgressMonitor.none());
+              if (change instanceof Change.SealCopy && isLosing.getAndSet(false)) {
+                zeroFirstBlockOfDisk(there);
+              }
+              return outcome;
+            });
+
+    assertThatThrownBy(() -> copier.copy(request, ProgressMonitor.none()))
+        .hasMessageContaining("differed from its source and was deleted");
+    var _ = copier.copy(request, ProgressMonitor.none());
+
+    assertThat(there.content("first")).isEqualTo(here.content("first"));
+  }
+
+  private static void zeroFirstBlockOfDisk(PoolFixture pool) {
+    try (var data = new RandomAccessFile(PoolFiles.in(pool.directory).data().toFile(), "rw")) {
+      data.write(new byte[BLOCK]);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

@@ -40,6 +40,7 @@ import io.lumeo.storage.property.DiscardPolicy;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.storage.property.VolumeSettings;
+import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolStatus;
@@ -139,7 +140,7 @@ class PoolStorageSystemTest {
   void reportsUsage() throws Exception {
     var uuid = pool.createUnmanaged("v");
     pool.write("v", 1);
-    var samples = pool.system.usage();
+    var samples = pool.system.monitoring().usage();
     assertThat(samples).hasSize(2);
     assertThat(samples.getFirst().uuid()).isEqualTo(pool.pool());
     assertThat(samples.getFirst().data()).isEqualTo(new SpaceUsage(16 * MIB, BLOCK));
@@ -204,7 +205,7 @@ class PoolStorageSystemTest {
         .hasMessageContaining("could not reach the pool of other");
     var nowhere =
         system(() -> new PoolHandle(open(directory.resolve("no")), NbdExportController.NONE));
-    assertThatThrownBy(nowhere::usage).isInstanceOf(NotFound.class);
+    assertThatThrownBy(nowhere.monitoring()::usage).isInstanceOf(NotFound.class);
   }
 
   private static ThinVolumeManager open(Path directory) throws IOException {
@@ -766,6 +767,34 @@ class PoolStorageSystemTest {
     assertThat(pool.volumes.get("v").quotaBytes()).isNull();
   }
 
+  @SeededTest(seeds = 3, nightly = 100)
+  void aVolumeIsHealthyExactlyIfItAcceptsWrites(Random random) throws Exception {
+    var uuid = pool.createManaged("v");
+    var block = MemorySegment.ofArray(new byte[(int) BLOCK]).fill((byte) 1);
+    long written = 0;
+    for (int step = 0; step < 30; step++) {
+      if (random.nextInt(4) == 0) {
+        pool.apply(Change.SetProperties.of(uuid, PropertyTable.QUOTA, random.nextLong(6) * BLOCK));
+      }
+      var health = pool.volume("v").health();
+      try (var device = pool.volumes.open("v")) {
+        if (written == MIB - BLOCK || random.nextInt(8) == 0) {
+          device.discard(0, MIB);
+          written = 0;
+        } else if (health.isOk()) {
+          device.write(written, block);
+          written += BLOCK;
+        } else {
+          long unmapped = written;
+          assertThat(pool.volume("v").isAtQuota()).isTrue();
+          assertThatThrownBy(() -> device.write(unmapped, block))
+              .isInstanceOf(StorageException.OutOfSpace.class);
+        }
+        device.flush();
+      }
+    }
+  }
+
   @Test
   void aVolumeShowsItsAddressQuotaAndExternalOrigin() throws Exception {
     var base = Files.write(directory.resolve("base"), new byte[] {9}).toString();
@@ -868,10 +897,10 @@ class PoolStorageSystemTest {
     var v = pool.createUnmanaged("v");
     pool.write("v", 1);
     var s = pool.snapshot("v", "s");
-    assertThat(pool.system.exclusiveBytes(Set.of(v, s, "gone"), ProgressMonitor.none()))
+    assertThat(pool.system.space().exclusiveBytes(Set.of(v, s, "gone"), ProgressMonitor.none()))
         .isEqualTo(Map.of(v, 0L, s, 0L));
     pool.write("v", 2);
-    assertThat(pool.system.exclusiveBytes(Set.of(v), ProgressMonitor.none()))
+    assertThat(pool.system.space().exclusiveBytes(Set.of(v), ProgressMonitor.none()))
         .isEqualTo(Map.of(v, BLOCK));
   }
 
@@ -1119,7 +1148,7 @@ class PoolStorageSystemTest {
         };
     assertThatThrownBy(() -> pool.system.apply(plan, stopping))
         .isInstanceOf(StorageException.Cancelled.class);
-    assertThat(pool.system.unfinishedPlans()).isEmpty();
+    assertThat(pool.system.recovery().unfinishedPlans()).isEmpty();
     assertThat(pool.has("s")).isFalse();
   }
 

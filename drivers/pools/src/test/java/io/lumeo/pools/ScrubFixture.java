@@ -156,7 +156,7 @@ abstract class ScrubFixture {
 
   long position(String name, int offset) throws Exception {
     var found = new ArrayList<MappedRange>();
-    system.mappings(uuid(name), new VolumeRange(offset, 1), found::add);
+    system.scrub().mappings(uuid(name), new VolumeRange(offset, 1), found::add);
     return found.getFirst().dataOffset() + offset % BLOCK;
   }
 

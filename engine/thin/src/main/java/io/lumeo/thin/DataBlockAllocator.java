@@ -239,7 +239,7 @@ final class DataBlockAllocator {
     pool.lock();
     try {
       pool.requireWritable();
-      ThinPool.requireNotLost(device);
+      MetadataUpdater.requireNotLost(device);
       if (additional && device.mappedBlocks + device.reservedBlocks >= device.quotaBlocks) {
         if (!isFirst) {
           return null;

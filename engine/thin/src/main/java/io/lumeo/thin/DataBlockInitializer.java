@@ -53,7 +53,7 @@ final class DataBlockInitializer {
       return false;
     }
     long base = block.dataBlock() * blockBytes;
-    boolean isZeroed = isZeroed(data, base, blockBytes);
+    boolean isZeroed = data.findsHolesQuickly() && isZeroed(data, base, blockBytes);
     if (!isZeroed && pool.options().zeroNewBlocks()) {
       return false;
     }

@@ -2,9 +2,12 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.MappingLogHeader.LoggedCommit;
-import io.lumeo.thin.MappingLogRecord.MapBlock;
-import io.lumeo.thin.MappingLogRecord.UnmapBlocks;
+import io.lumeo.thin.log.MappingLogHeader;
+import io.lumeo.thin.log.MappingLogHeader.LoggedCommit;
+import io.lumeo.thin.log.MappingLogRecord;
+import io.lumeo.thin.log.MappingLogRecord.MapBlock;
+import io.lumeo.thin.log.MappingLogRecord.UnmapBlocks;
+import io.lumeo.thin.log.MappingLogStore;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.Closeable;

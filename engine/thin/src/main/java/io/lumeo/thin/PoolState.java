@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.thin.log.MappingLog;
 import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import java.io.InterruptedIOException;

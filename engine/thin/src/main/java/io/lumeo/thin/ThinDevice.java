@@ -319,7 +319,7 @@ public final class ThinDevice implements BlockDevice {
       long stamp = stripe.writeLock();
       try {
         precondition.check();
-        return pool.unmap(state, begin, end);
+        return pool.updates.unmap(state, begin, end);
       } finally {
         stripe.unlockWrite(stamp);
         pool.deliverEvents();
@@ -327,7 +327,7 @@ public final class ThinDevice implements BlockDevice {
     }
     try (var _ = pool.stripes.lockDevices(List.of(state.id))) {
       precondition.check();
-      return pool.unmap(state, begin, end);
+      return pool.updates.unmap(state, begin, end);
     } finally {
       pool.deliverEvents();
     }
@@ -529,7 +529,7 @@ public final class ThinDevice implements BlockDevice {
       if (!condition.test()) {
         return false;
       }
-      pool.unmap(state, virtualBlock, virtualBlock + 1);
+      pool.updates.unmap(state, virtualBlock, virtualBlock + 1);
       return true;
     } finally {
       stripe.unlockWrite(stamp);

@@ -88,8 +88,8 @@ final class ThinDeviceRemapper {
   private boolean map(long virtualBlock, long mapping, Reservation reservation) throws IOException {
     pool.markDataDirty(state);
     return mapping == BlockMapping.HOLE
-        ? pool.provision(virtualBlock, reservation)
-        : pool.unshare(virtualBlock, reservation, BlockMapping.dataBlock(mapping));
+        ? pool.updates.provision(virtualBlock, reservation)
+        : pool.updates.unshare(virtualBlock, reservation, BlockMapping.dataBlock(mapping));
   }
 
   private void cancel(List<Reservation> reserved, int mapped) {

@@ -287,7 +287,8 @@ final class ThinDeviceWrite {
     } catch (StorageException.OutOfSpace e) {
       for (var piece : pieces) {
         if (piece.reservation != null) {
-          pool.punchUnused(piece.reservation.dataBlock()); // the next attempt takes other blocks
+          pool.puncher.punchUnused(
+              piece.reservation.dataBlock()); // the next attempt takes other blocks
         }
       }
       throw new DiskFullException(e);
@@ -345,8 +346,8 @@ final class ThinDeviceWrite {
         long block = grid.block(piece.offset);
         boolean isMapped =
             reserved.additional()
-                ? pool.provision(block, reserved)
-                : pool.unshare(block, reserved, BlockMapping.dataBlock(piece.mapping));
+                ? pool.updates.provision(block, reserved)
+                : pool.updates.unshare(block, reserved, BlockMapping.dataBlock(piece.mapping));
         if (!isMapped) {
           return;
         }

@@ -2,16 +2,13 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.block.aio.IoQueue;
-import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.thin.DataBlockAllocator.Reservation;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.DiskSpaceWaiter.WaitLimit;
 import io.lumeo.thin.blocks.BlockBufferPool;
 import io.lumeo.thin.blocks.BlockGeometry;
 import io.lumeo.thin.disk.IoScheduler;
-import io.lumeo.thin.disk.PoolDisk;
+import io.lumeo.thin.log.MappingLogStore;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.ExclusiveBlockCounter;
@@ -23,7 +20,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -32,15 +28,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A thin pool in the kernel's dm-thin format: a metadata device, and a data device from which thin
 /// devices allocate.
 ///
 /// Devices are identified by number, as in the kernel; [io.lumeo.thin.volume.ThinVolumeManager]
-/// adds names and sizes. [PoolState] holds the metadata and mode, [CommitCoordinator] commits
-/// transactions, and [FreeSpaceManager] handles waiting for space. Thread-safe.
+/// adds names and sizes. [PoolState] holds the metadata and mode, [MetadataUpdater] changes it,
+/// [CommitCoordinator] commits transactions, and [FreeSpaceManager] handles waiting for space.
+/// Thread-safe.
 ///
 /// **Lock order:** stripe lock ([StripedBlockLocks]), [DataBlockAllocator] or commit lock, metadata
 /// lock, device lock ([ThinDeviceState#tree]).
@@ -48,14 +44,13 @@ public final class ThinPool implements Closeable {
   /// The number of virtual blocks scanned per lock acquisition when computing usage.
   private static final long USAGE_STEP_BLOCKS = 1 << 16;
 
-  /// The number of data blocks that are withheld from writers while they are punched.
-  private static final int PUNCH_STEP_BLOCKS = 256;
-
   final StripedBlockLocks stripes;
   final OriginReader origins;
   final BlockBufferPool buffers;
   final BlockGeometry grid;
   final DataBlockAllocator allocator;
+  final MetadataUpdater updates;
+  final FreeBlockPuncher puncher;
 
   /// Null for a [BlockInitializingDevice], which has its own flow control.
   private final @Nullable IoScheduler scheduler;
@@ -67,6 +62,8 @@ public final class ThinPool implements Closeable {
   private final DiskSpaceWaiter disk;
   private final CommitCoordinator commits;
   private final ChecksumCoordinator checksums;
+  private final ThinDeviceDeleter deleter;
+  private final PoolExtender extender;
   private final BlockDevice data;
   private final long dataBlockBytes;
   private volatile BiConsumer<Long, Long> failedBlockListener = (_, _) -> {};
@@ -87,6 +84,18 @@ public final class ThinPool implements Closeable {
     this.grid = new BlockGeometry(dataBlockBytes, isPlainDisk);
     this.scheduler = isPlainDisk ? new IoScheduler(clock::nanoTime) : null;
     this.executor = clock.executor();
+    this.updates = new MetadataUpdater(state, space, commits, checksums, stripes);
+    this.puncher = new FreeBlockPuncher(state, space, disk, allocator, updates);
+    this.deleter = new ThinDeviceDeleter(state, commits, updates);
+    this.extender = new PoolExtender(state, space, commits, updates);
+  }
+
+  private void growData(long newBytes) throws IOException {
+    extender.growData(newBytes);
+  }
+
+  private void growMetadata(long newBytes) throws IOException {
+    extender.growMetadata(newBytes);
   }
 
   /// Formats an empty pool on two devices. Overwrites the metadata device; the data device is not
@@ -240,118 +249,6 @@ public final class ThinPool implements Closeable {
     commits.flush(device, writer);
   }
 
-  /// Maps a hole to the reserved block, whose content has been written. Returns false, with no
-  /// effect, if metadata space ran out in the meantime; the caller then proceeds as if the
-  /// reservation had failed.
-  boolean provision(long virtualBlock, Reservation reservation) throws IOException {
-    return map(
-        virtualBlock,
-        reservation,
-        now -> now.provision(reservation.device(), virtualBlock, reservation.dataBlock()));
-  }
-
-  /// Like [#provision], but replaces the mapping of a shared block.
-  boolean unshare(long virtualBlock, Reservation reservation, long sharedBlock) throws IOException {
-    return map(
-        virtualBlock,
-        reservation,
-        now ->
-            now.unshare(reservation.device(), virtualBlock, reservation.dataBlock(), sharedBlock));
-  }
-
-  private boolean map(long virtualBlock, Reservation reservation, MetadataUpdate change)
-      throws IOException {
-    state.lock();
-    try {
-      state.requireReadable();
-      requireNotLost(reservation.device());
-      var metadata = state.metadata();
-      if (reservation.owner() != metadata || state.mode() == PoolMode.READ_ONLY) {
-        throw state.readOnlyError();
-      }
-      if (!metadata.canAllocate(metadata.blocksForUpdate())) {
-        return false;
-      }
-      space.checkLowWater(); // the blocks of a batch were all free when they were reserved
-      var device = reservation.device();
-      applyLogged(
-          device,
-          new MappingLogRecord.MapBlock(device.id, virtualBlock, reservation.dataBlock()),
-          change);
-      if (reservation.additional()) {
-        reservation.device().reservedBlocks--;
-      }
-      return true;
-    } finally {
-      state.unlock();
-    }
-  }
-
-  /// Unmaps as many blocks of `[begin, end)` as the free metadata space allows in one step, and
-  /// returns the block at which it stopped. The caller holds the write locks of all their stripes.
-  ///
-  /// This also works in out-of-metadata-space mode while the metadata reserve lasts, because
-  /// unmapping frees metadata.
-  long unmap(ThinDeviceState device, long begin, long end) throws IOException {
-    return unmap(device, begin, end, PoolMetadata::blocksToDiscard);
-  }
-
-  private long unmap(ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate)
-      throws IOException {
-    commits.throttleDirtyMetadata();
-    for (int commitsLeft = FreeSpaceManager.MAX_COMMIT_ATTEMPTS; ; commitsLeft--) {
-      long stop = tryUnmap(device, begin, end, estimate, commitsLeft);
-      if (stop > begin) {
-        return stop;
-      }
-      commits.makeDurable();
-    }
-  }
-
-  /// Returns `begin`, with no effect, if a commit may free the missing metadata space.
-  private long tryUnmap(
-      ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate, int commitsLeft)
-      throws IOException {
-    state.lock();
-    try {
-      state.requireWritable();
-      requireNotLost(device);
-      long step = stepSize(end - begin, estimate);
-      if (!hasMetadataSpace(now -> estimate.blocks(now, step), commitsLeft)) {
-        return begin;
-      }
-      applyLogged(
-          device,
-          new MappingLogRecord.UnmapBlocks(device.id, begin, begin + step),
-          now -> now.unmap(device, begin, begin + step));
-      if (state.mode() == PoolMode.OUT_OF_DATA_SPACE
-          || state.mode() == PoolMode.OUT_OF_METADATA_SPACE) {
-        commits.scheduleEarly();
-      }
-      return begin + step;
-    } finally {
-      state.unlock();
-    }
-  }
-
-  /// Halves the requested block count until it fits in the free metadata space; at least one.
-  private long stepSize(long requested, StepSpaceEstimate estimate) {
-    var metadata = state.metadata();
-    long step = requested;
-    while (step > 1 && !metadata.canAllocate(estimate.blocks(metadata, step))) {
-      step /= 2;
-    }
-    return step;
-  }
-
-  static void requireNotLost(ThinDeviceState device) throws StorageException {
-    if (device.lost) {
-      throw new StorageException.Unavailable(
-          "thin device %s was lost when the pool rolled back to its last commit; close it"
-              .formatted(device.id));
-    }
-  }
-
   /// Obtains space for a write whose reservation failed. It commits to release freed blocks,
   /// extends the data device if allowed, and otherwise waits or fails according to the pool's
   /// options. The caller must hold no locks.
@@ -449,17 +346,6 @@ public final class ThinPool implements Closeable {
     }
   }
 
-  /// Returns the disk space of a reserved block that will not be mapped.
-  void punchUnused(long dataBlock) throws IOException {
-    if (disk.isEnabled() && options().punchesFreedBlocks()) {
-      try {
-        state.punch(dataBlock, dataBlock + 1);
-      } catch (StorageException.OutOfSpace _) {
-        // Punching can need space too. The block keeps its own until it is used.
-      }
-    }
-  }
-
   private void commitToEndShortage() {
     boolean helps;
     state.lock();
@@ -479,42 +365,11 @@ public final class ThinPool implements Closeable {
       if (commits.isStalled()) {
         return false;
       }
-      writeTrialBlock();
+      puncher.writeTrialBlock();
       return true;
     } catch (IOException e) {
       // The pool's mode or its error log shows any other failure.
       return !(e instanceof StorageException.OutOfSpace);
-    }
-  }
-
-  private void writeTrialBlock() throws IOException {
-    var owner = metadata();
-    long block =
-        withAllocatorPaused(now -> {
-          state.requireWritable();
-          long free = state.runOrAbort(now::reserveDataBlock);
-          if (free >= 0) {
-            space.beginPunching();
-          }
-          return free;
-        });
-    if (block < 0) {
-      return;
-    }
-    try (Closeable _ = () -> punchUnused(block)) {
-      if (!options().reserveSpace()) {
-        data.allocate(block * dataBlockBytes, dataBlockBytes);
-      }
-      data.write(block * dataBlockBytes, ThinDevice.zeroes(0, dataBlockBytes));
-    } finally {
-      state.lock();
-      try {
-        owner.cancelReservation(block);
-        space.endPunching();
-        state.signalChange();
-      } finally {
-        state.unlock();
-      }
     }
   }
 
@@ -523,47 +378,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws IOException if the pool is not writable, or punching fails
   public void punchFreeBlocks(long allocatedBytes) throws IOException {
-    long blocks = status().dataTotalBlocks();
-    for (long begin = 0;
-        begin < blocks
-            && data.hostSpace().filter(it -> it.allocatedBytes() > allocatedBytes).isPresent();
-        begin += PUNCH_STEP_BLOCKS) {
-      punchFreeRange(begin, (int) Math.min(PUNCH_STEP_BLOCKS, blocks - begin));
-    }
-  }
-
-  /// Reserves the blocks as a write does, so that neither a writer nor a commit refers to them.
-  private void punchFreeRange(long begin, int count) throws IOException {
-    var free = new BitSet(count);
-    var owner =
-        underMetadataLock(now -> {
-          state.requireWritable();
-          space.beginPunching();
-          return now;
-        });
-    try {
-      withAllocatorPaused(_ -> {
-        state.requireWritable();
-        for (int i = 0; i < count; i++) {
-          free.set(i, owner.tryReserveDataBlock(begin + i));
-        }
-        return free;
-      });
-      for (int from = free.nextSetBit(0); from >= 0; ) {
-        int to = free.nextClearBit(from);
-        state.punch(begin + from, begin + to);
-        from = free.nextSetBit(to);
-      }
-    } finally {
-      state.lock();
-      try {
-        free.stream().forEach(i -> owner.cancelReservation(begin + i));
-        space.endPunching();
-        state.signalChange();
-      } finally {
-        state.unlock();
-      }
-    }
+    puncher.punchFreeBlocks(allocatedBytes);
   }
 
   /// Returns when the discards and extensions of the data device that are in progress have
@@ -668,7 +483,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.AlreadyExists if the id is in use
   public void createThin(ThinDeviceId id) throws IOException {
-    change(now -> now.createThin(id));
+    updates.change(now -> now.createThin(id));
   }
 
   /// Snapshots one device; see [#createSnapshots].
@@ -690,7 +505,7 @@ public final class ThinPool implements Closeable {
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
   ///   occurs
   public void createSnapshots(List<SnapshotPair> pairs) throws IOException {
-    share(
+    updates.share(
         () -> stripes.lockDevices(pairs.stream().map(SnapshotPair::origin).toList()),
         now -> now.blocksForSnapshots(pairs),
         now -> now.createSnapshots(pairs));
@@ -742,7 +557,7 @@ public final class ThinPool implements Closeable {
       @Nullable ThinDeviceId displaced,
       Consumer<ThinDeviceState> whenOpen)
       throws IOException {
-    share(
+    updates.share(
         () -> stripes.lockDevices(List.of(target, source)),
         now -> now.blocksToRollBack(target, displaced),
         now -> {
@@ -764,34 +579,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Busy if it is open
   public void delete(ThinDeviceId id) throws IOException {
-    try {
-      commits.throttleDirtyMetadata();
-      if (!tryDelete(id)) {
-        commits.makeDurable();
-        if (!tryDelete(id)) {
-          deleteIncrementally(id, PoolProgressMonitor.NONE);
-        }
-      }
-    } finally {
-      deliverEvents();
-    }
-  }
-
-  /// Returns false, with no effect, if there is not enough metadata space.
-  private boolean tryDelete(ThinDeviceId id) throws IOException {
-    state.lock();
-    try {
-      state.requireWritable();
-      var metadata = metadata();
-      metadata.requireClosed(id);
-      if (!metadata.canAllocate(metadata.blocksToDelete(id))) {
-        return false;
-      }
-      apply(now -> now.delete(id));
-      return true;
-    } finally {
-      state.unlock();
-    }
+    deleter.delete(id);
   }
 
   /// Like [#delete], but first unmaps the device's exclusive blocks in steps, so that other
@@ -804,43 +592,7 @@ public final class ThinPool implements Closeable {
   ///   occurs
   public boolean deleteIncrementally(ThinDeviceId id, PoolProgressMonitor progress)
       throws IOException {
-    var device = underMetadataLock(now -> now.beginDeletion(id));
-    try {
-      if (!unmapExclusive(device, progress)) {
-        return false;
-      }
-      commits.makeDurable();
-      while (!tryDelete(device)) {
-        unmapFirstBatch(device);
-        commits.makeDurable();
-      }
-      return true;
-    } finally {
-      endDeletion(device);
-      deliverEvents();
-    }
-  }
-
-  /// Unmaps the device's unshared leaves, which leaves little work for the deletion. Returns false
-  /// if canceled.
-  private boolean unmapExclusive(ThinDeviceState device, PoolProgressMonitor progress)
-      throws IOException {
-    long end = underMetadataLock(now -> now.highestMapped(device)) + 1;
-    for (long at = 0; ; ) {
-      if (!progress.update(Math.min(at, end), end)) {
-        return false;
-      }
-      long from = at;
-      var own =
-          underMetadataLock(now -> now.exclusiveBlocks(device, from, ThinDevice.UNMAP_STEP_BLOCKS));
-      if (own.isEmpty()) {
-        progress.update(end, end);
-        return true;
-      }
-      for (at = own.begin(); at < own.end(); ) {
-        at = unmap(device, at, own.end(), PoolMetadata::blocksForDeletionStep);
-      }
-    }
+    return deleter.deleteIncrementally(id, progress);
   }
 
   /// Checks the preconditions of [#deleteIncrementally].
@@ -848,63 +600,21 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.Busy if the device is open
   /// @throws StorageException.ReadOnly if the pool is read-only
   public void requireDeletable(ThinDeviceId id) throws IOException {
-    state.lock();
-    try {
-      state.requireWritable();
-      metadata().requireClosed(id);
-    } finally {
-      state.unlock();
-    }
-  }
-
-  /// Unmaps the first mapped blocks of a device that is being deleted.
-  private void unmapFirstBatch(ThinDeviceState device) throws IOException {
-    long first = underMetadataLock(now -> now.lowestMapped(device));
-    if (first < 0) {
-      throw FreeSpaceManager.outOfMetadataSpace();
-    }
-    long end = first + ThinDevice.UNMAP_STEP_BLOCKS;
-    for (long at = first; at < end; ) {
-      at = unmap(device, at, end, PoolMetadata::blocksForDeletionStep);
-    }
-  }
-
-  private boolean tryDelete(ThinDeviceState deleting) throws IOException {
-    state.lock();
-    try {
-      requireNotLost(deleting);
-      var metadata = metadata();
-      if (!metadata.canAllocate(metadata.blocksToDelete(deleting.id))) {
-        return false;
-      }
-      metadata.endDeletion(deleting);
-      return tryDelete(deleting.id);
-    } finally {
-      state.unlock();
-    }
-  }
-
-  private void endDeletion(ThinDeviceState deleting) {
-    state.lock();
-    try {
-      metadata().endDeletion(deleting);
-    } finally {
-      state.unlock();
-    }
+    deleter.requireDeletable(id);
   }
 
   /// Returns whether the device exists.
   ///
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public boolean exists(ThinDeviceId id) throws IOException {
-    return underMetadataLock(now -> now.exists(id));
+    return updates.underMetadataLock(now -> now.exists(id));
   }
 
   /// Returns all devices, sorted by id.
   ///
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public List<ThinDeviceDetails> devices() throws IOException {
-    return underMetadataLock(now -> {
+    return updates.underMetadataLock(now -> {
       var devices = new ArrayList<ThinDeviceDetails>(now.deviceCount());
       now.forEachDevice(devices::add);
       return devices;
@@ -915,7 +625,7 @@ public final class ThinPool implements Closeable {
   /// shared.
   public boolean mayShareBlocks() throws IOException {
     long usedBlocks = status().dataUsedBytes() / dataBlockBytes();
-    return underMetadataLock(now -> now.countMappings(usedBlocks)) != usedBlocks;
+    return updates.underMetadataLock(now -> now.countMappings(usedBlocks)) != usedBlocks;
   }
 
   /// Returns the details of a device.
@@ -923,14 +633,14 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public ThinDeviceDetails details(ThinDeviceId id) throws IOException {
-    return underMetadataLock(now -> now.device(id).details());
+    return updates.underMetadataLock(now -> now.device(id).details());
   }
 
   /// Returns the time before which the kernel takes a device's committed mappings for shared.
   ///
   /// @throws IOException like [#details]
   public int storedSnapshotTime(ThinDeviceId id) throws IOException {
-    return underMetadataLock(now -> now.device(id).storedDetails().snapshotTime());
+    return updates.underMetadataLock(now -> now.device(id).storedDetails().snapshotTime());
   }
 
   /// Returns the highest mapped virtual block of a device, or -1 if none is mapped.
@@ -938,7 +648,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public long highestMappedBlock(ThinDeviceId id) throws IOException {
-    return underMetadataLock(now -> now.highestMapped(now.device(id)));
+    return updates.underMetadataLock(now -> now.highestMapped(now.device(id)));
   }
 
   /// Returns the next mappings of a device from `begin` on, as data blocks by virtual block. Unlike
@@ -947,14 +657,14 @@ public final class ThinPool implements Closeable {
   /// @throws IOException if the device does not exist, or the metadata is unreadable
   public NavigableMap<Long, Long> mappings(ThinDeviceId id, long begin, int limit)
       throws IOException {
-    return underMetadataLock(now -> now.mappings(now.device(id), begin, limit));
+    return updates.underMetadataLock(now -> now.mappings(now.device(id), begin, limit));
   }
 
   /// Returns whether a device maps a virtual block to a data block.
   ///
   /// @throws IOException if the device does not exist, or the metadata is unreadable
   public boolean maps(ThinDeviceId id, long virtualBlock, long dataBlock) throws IOException {
-    long mapping = underMetadataLock(now -> now.lookup(now.device(id), virtualBlock));
+    long mapping = updates.underMetadataLock(now -> now.lookup(now.device(id), virtualBlock));
     return mapping != BlockMapping.HOLE && BlockMapping.dataBlock(mapping) == dataBlock;
   }
 
@@ -966,7 +676,7 @@ public final class ThinPool implements Closeable {
     if (state.mode() == PoolMode.FAIL) {
       return PoolMode.FAIL.kernelName();
     }
-    return underMetadataLock(now -> {
+    return updates.underMetadataLock(now -> {
       var device = now.device(id);
       long sectors = now.dataBlockSectors();
       long highest = now.highestMapped(device);
@@ -1004,7 +714,7 @@ public final class ThinPool implements Closeable {
       var counter = new ExclusiveBlockCounter(ids.size(), begin, begin + USAGE_STEP_BLOCKS);
       for (var id : ids) {
         reportProgress(progress, begin, end, "counting the blocks of thin device " + id);
-        underMetadataLock(now -> {
+        updates.underMetadataLock(now -> {
           now.countExclusive(now.device(id), counter);
           return counter;
         });
@@ -1163,22 +873,23 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.InvalidArgument if the id is not `current`
   public void setTransactionId(long current, long next) throws IOException {
-    change(now -> now.setTransactionId(current, next));
+    updates.change(now -> now.setTransactionId(current, next));
   }
 
   /// Creates a metadata snapshot for tools that read a live pool. Durable after the next commit.
   ///
   /// @throws StorageException.Busy if the pool already has one
   public void reserveMetadataSnapshot() throws IOException {
-    share(stripes::lockAll, PoolMetadata::blocksForUpdate, PoolMetadata::reserveMetadataSnapshot);
+    updates.share(
+        stripes::lockAll, PoolMetadata::blocksForUpdate, PoolMetadata::reserveMetadataSnapshot);
   }
 
   /// Releases the metadata snapshot and frees its exclusive blocks. Durable after the next commit.
   ///
   /// @throws StorageException.NotFound if the pool has none
   public void releaseMetadataSnapshot() throws IOException {
-    change(
-        this::pauseNothing,
+    updates.change(
+        updates::pauseNothing,
         PoolMetadata::blocksToReleaseMetadataSnapshot,
         PoolMetadata::releaseMetadataSnapshot);
   }
@@ -1190,84 +901,7 @@ public final class ThinPool implements Closeable {
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
   ///   occurs
   public void extendData(long newBytes) throws IOException {
-    space.beginExtension();
-    try {
-      growData(newBytes);
-    } finally {
-      space.endExtension();
-      deliverEvents();
-    }
-    commit();
-  }
-
-  /// Extends the device first, without blocking other threads, and then the space map. A power
-  /// failure in between only leaves the device larger than needed. Called with no locks held, by
-  /// one thread at a time.
-  private void growData(long newBytes) throws IOException {
-    long before = status().dataTotalBytes();
-    retryWithCommits(commitsLeft -> canExtendData(newBytes, commitsLeft));
-    long alignedBytes = newBytes / dataBlockBytes * dataBlockBytes;
-    if (options().reserveSpace()) {
-      PoolDisk.requireSpaceToReserve(data, alignedBytes);
-    }
-    if (data.sizeBytes() < alignedBytes) {
-      data.extend(alignedBytes);
-    }
-    if (options().reserveSpace()) {
-      reserveExtension(before, alignedBytes - before);
-    }
-    retryWithCommits(commitsLeft -> tryExtendData(newBytes, commitsLeft));
-  }
-
-  /// Preallocates all or nothing of a range beyond the pool's last block.
-  private void reserveExtension(long offset, long lengthBytes) throws IOException {
-    try {
-      data.allocate(offset, lengthBytes);
-    } catch (IOException failure) {
-      try (Closeable _ = () -> data.discard(offset, lengthBytes)) {
-        throw failure;
-      }
-    }
-  }
-
-  /// Returns false if a commit may free the missing metadata space.
-  private boolean canExtendData(long newBytes, int commitsLeft) throws IOException {
-    long blocks = newBytes / dataBlockBytes;
-    state.lock();
-    try {
-      state.requireWritable();
-      long before = metadata().dataBlocks();
-      if (blocks < before) {
-        throw new StorageException.InvalidArgument(
-            "cannot shrink the pool's data from %d to %d bytes; specify a larger size"
-                .formatted(before * dataBlockBytes, newBytes));
-      }
-      return blocks == before
-          || hasMetadataSpace(now -> now.blocksToExtendData(blocks), commitsLeft);
-    } finally {
-      state.unlock();
-    }
-  }
-
-  /// Returns false, with no effect, if a commit may free the missing metadata space.
-  private boolean tryExtendData(long newBytes, int commitsLeft) throws IOException {
-    long blocks = newBytes / dataBlockBytes;
-    state.lock();
-    try {
-      if (!canExtendData(newBytes, commitsLeft)) {
-        return false;
-      }
-      long before = metadata().dataBlocks();
-      if (blocks > before) {
-        apply(now -> now.extendData(blocks));
-        state.events.add(new PoolEvent.DataExtended(before, blocks));
-        space.checkLowWater();
-      }
-      space.onDataExtended();
-      return true;
-    } finally {
-      state.unlock();
-    }
+    extender.extendData(newBytes);
   }
 
   /// Extends the metadata device to `newBytes`, rounded down to whole metadata blocks and capped at
@@ -1276,54 +910,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.InvalidArgument if the metadata would shrink
   /// @throws IOException if the pool is not writable or an I/O error occurs
   public void extendMetadata(long newBytes) throws IOException {
-    space.beginExtension();
-    try {
-      growMetadata(newBytes);
-    } finally {
-      space.endExtension();
-      deliverEvents();
-    }
-    commit();
-  }
-
-  /// Like [#growData], but preallocates the device, so that a full host disk cannot fail a commit.
-  private void growMetadata(long newBytes) throws IOException {
-    state.requireWritable();
-    long blocks = Math.min(newBytes / Superblock.BLOCK_BYTES, TransactionManager.MAX_BLOCKS);
-    long target = blocks * Superblock.BLOCK_BYTES;
-    var device = state.metadataDevice;
-    long before = device.sizeBytes();
-    try (Closeable _ = state.log::endMetadataWrite) {
-      state.log.beginMetadataWrite();
-      if (target > before) {
-        device.extend(target);
-        device.writeZeroes(before, target - before, WriteZeroesMode.KEEP_ALLOCATED);
-      }
-      // All of it: an earlier attempt may have extended the device and then run out of space.
-      device.allocate(0, Math.max(0, target));
-    }
-    extendMetadataTo(blocks, newBytes);
-  }
-
-  private void extendMetadataTo(long blocks, long newBytes) throws IOException {
-    state.lock();
-    try {
-      state.requireWritable();
-      long from = metadata().metadataBlocks();
-      if (blocks < from) {
-        throw new StorageException.InvalidArgument(
-            "cannot shrink the pool's metadata from %d to %d bytes; specify a larger size"
-                .formatted(from * Superblock.BLOCK_BYTES, newBytes));
-      }
-      if (blocks > from) {
-
-        apply(now -> now.extendMetadata(blocks));
-        state.events.add(new PoolEvent.MetadataExtended(from, blocks));
-      }
-      space.onMetadataExtended();
-    } finally {
-      state.unlock();
-    }
+    extender.extendMetadata(newBytes);
   }
 
   /// Executes a dm-thin pool message and commits.
@@ -1334,172 +921,7 @@ public final class ThinPool implements Closeable {
     commitChange();
   }
 
-  // Metadata updates
-
-  /// An update that runs under the metadata lock.
-  @FunctionalInterface
-  interface MetadataUpdate {
-    void apply(PoolMetadata metadata) throws IOException;
-  }
-
-  /// A query that runs under the metadata lock.
-  @FunctionalInterface
-  private interface MetadataQuery<T> {
-    T execute(PoolMetadata metadata) throws IOException;
-  }
-
-  private <T> T underMetadataLock(MetadataQuery<T> query) throws IOException {
-    state.lock();
-    try {
-      state.requireReadable();
-      return query.execute(metadata());
-    } finally {
-      state.unlock();
-    }
-  }
-
-  /// Runs a query that reserves data blocks.
-  private <T> T withAllocatorPaused(MetadataQuery<T> query) throws IOException {
-    try (var _ = allocator.pause()) {
-      return underMetadataLock(query);
-    }
-  }
-
-  /// The worst-case metadata blocks that an update needs, including its commit.
-  @FunctionalInterface
-  private interface SpaceEstimate {
-    long blocks(PoolMetadata metadata) throws IOException;
-  }
-
-  /// The worst-case metadata blocks for one step of a divisible update.
-  @FunctionalInterface
-  private interface StepSpaceEstimate {
-    long blocks(PoolMetadata metadata, long virtualBlocks);
-  }
-
-  private void change(MetadataUpdate change) throws IOException {
-    change(this::pauseNothing, PoolMetadata::blocksForUpdate, change);
-  }
-
-  private StripedBlockLocks.WriteGuard pauseNothing() {
-    return stripes.lockDevices(List.of());
-  }
-
-  /// Like [#change], for an update after which the devices share blocks. Their checksums become
-  /// durable with it.
-  private void share(
-      Supplier<StripedBlockLocks.WriteGuard> pause, SpaceEstimate estimate, MetadataUpdate change)
-      throws IOException {
-    state.requireChangeable();
-    checksums.settle(); // most of the work, so that other flushes do not wait for it in the commit
-    change(
-        pause,
-        estimate,
-        now -> {
-          change.apply(now);
-          commits.onSharing();
-        });
-  }
-
-  /// Applies an update that is not part of a write, with some I/O paused. As in the kernel, a pool
-  /// that is out of metadata space, read-only or failed rejects it.
-  private void change(
-      Supplier<StripedBlockLocks.WriteGuard> pause, SpaceEstimate estimate, MetadataUpdate change)
-      throws IOException {
-    space.extendMetadataIfLow();
-    state.requireChangeable();
-    commits.throttleDirtyMetadata();
-    try (var _ = pause.get()) {
-      retryWithCommits(commitsLeft -> tryChange(estimate, change, commitsLeft));
-    } finally {
-      deliverEvents();
-    }
-  }
-
-  /// An operation that returns false, with no effect, if a commit may free the metadata space that
-  /// it needs.
-  @FunctionalInterface
-  private interface Attempt {
-    boolean tryOnce(int commitsLeft) throws IOException;
-  }
-
-  private void retryWithCommits(Attempt attempt) throws IOException {
-    for (int commitsLeft = FreeSpaceManager.MAX_COMMIT_ATTEMPTS;
-        !attempt.tryOnce(commitsLeft);
-        commitsLeft--) {
-      commits.makeDurable();
-    }
-  }
-
-  /// Returns false, with no effect, if a commit may free the missing metadata space.
-  private boolean tryChange(SpaceEstimate estimate, MetadataUpdate change, int commitsLeft)
-      throws IOException {
-    state.lock();
-    try {
-      state.requireChangeable();
-      if (!hasMetadataSpace(estimate, commitsLeft)) {
-        return false;
-      }
-      apply(change);
-      return true;
-    } finally {
-      state.unlock();
-    }
-  }
-
-  /// Returns true if enough metadata space is free, and false if a commit may free it. Requires the
-  /// metadata lock.
-  ///
-  /// @param commitsLeft the remaining commit attempts; other threads may consume the freed space
-  /// @throws StorageException.OutOfSpace if a commit cannot help
-  private boolean hasMetadataSpace(SpaceEstimate estimate, int commitsLeft) throws IOException {
-    var metadata = state.metadata();
-    if (metadata.canAllocate(estimate.blocks(metadata))) {
-      return true;
-    }
-    if (commitsLeft > 0 && metadata.hasUnreleasedBlocks()) {
-      return false;
-    }
-    requireMetadataSpace(estimate);
-    return true;
-  }
-
-  private void requireMetadataSpace(SpaceEstimate estimate) throws IOException {
-    var metadata = state.metadata();
-    if (!metadata.canAllocate(estimate.blocks(metadata))) {
-      space.checkLowWater();
-      if (metadata.isFull()) {
-        state.setMode(PoolMode.OUT_OF_METADATA_SPACE, "no metadata block is free");
-      }
-      throw FreeSpaceManager.outOfMetadataSpace();
-    }
-  }
-
-  /// Applies an update that only a commit can preserve.
-  private void apply(MetadataUpdate change) throws IOException {
-    update(change);
-    commits.requireForFlushes(state.log.append(null));
-  }
-
-  /// The record comes first: another request may rely on the update as soon as it is visible.
-  private void applyLogged(ThinDeviceState device, MappingLogRecord record, MetadataUpdate change)
-      throws IOException {
-    update(now -> {
-      device.logPosition = state.log.append(record);
-      change.apply(now);
-    });
-  }
-
-  private void update(MetadataUpdate change) throws IOException {
-    if (state.isBroken()) {
-      throw state.readOnlyError();
-    }
-    state.runOrAbort(() -> {
-      change.apply(state.metadata());
-      return null;
-    });
-    commits.schedule();
-  }
+  // Commits
 
   /// Makes all earlier data and metadata changes durable. Concurrent callers share one commit.
   ///
@@ -1520,7 +942,7 @@ public final class ThinPool implements Closeable {
 
   /// See [PoolMetadata#nextRollbackTime].
   public int nextRollbackTime() throws IOException {
-    return underMetadataLock(PoolMetadata::nextRollbackTime);
+    return updates.underMetadataLock(PoolMetadata::nextRollbackTime);
   }
 
   /// Returns the rules for the checksums of the pool's blocks.
@@ -1530,7 +952,7 @@ public final class ThinPool implements Closeable {
 
   /// Returns the [stamp][Superblock#checksumStamp] of the checksums that describe this pool.
   public long checksumStamp() throws IOException {
-    return underMetadataLock(PoolMetadata::checksumStamp);
+    return updates.underMetadataLock(PoolMetadata::checksumStamp);
   }
 
   /// Commits a stamp. It takes no stripes, so it can run [during a close][#close(Runnable)].
@@ -1538,27 +960,11 @@ public final class ThinPool implements Closeable {
   /// @param devices the writable ones that have mappings from before the first stamp; see
   ///   [PoolMetadata#guard]
   public void commitChecksumStamp(long stamp, List<ThinDeviceId> devices) throws IOException {
-    changeUnpaused(now -> now.setChecksumStamp(stamp));
+    updates.changeUnpaused(now -> now.setChecksumStamp(stamp));
     for (var id : devices) {
-      changeUnpaused(now -> now.guard(id));
+      updates.changeUnpaused(now -> now.guard(id));
     }
     commits.makeDurable();
-  }
-
-  private void changeUnpaused(MetadataUpdate change) throws IOException {
-    retryWithCommits(commitsLeft -> {
-      state.lock();
-      try {
-        state.requireWritable();
-        if (!hasMetadataSpace(PoolMetadata::blocksForUpdate, commitsLeft)) {
-          return false;
-        }
-        apply(change);
-        return true;
-      } finally {
-        state.unlock();
-      }
-    });
   }
 
   /// Commits a change of the set of devices. On a full disk it waits without a timeout, because the

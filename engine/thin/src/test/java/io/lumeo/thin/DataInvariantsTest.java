@@ -36,7 +36,8 @@ class DataInvariantsTest {
   void aUsedBlockIsNotPunched() throws IOException {
     pool.waitOutShortages(Runnable::run);
 
-    assertThatThrownBy(() -> pool.punchUnused(block)).hasMessageContaining("1 of them are in use");
+    assertThatThrownBy(() -> pool.puncher.punchUnused(block))
+        .hasMessageContaining("1 of them are in use");
 
     assertThat(pool.mode()).isEqualTo(PoolMode.READ_ONLY);
     expectOriginalContent();
@@ -46,7 +47,7 @@ class DataInvariantsTest {
   void aUsedBlockIsNotMappedAgain() throws IOException {
     var taken = new DataBlockAllocator.Reservation(pool.metadata(), state, true, block, false);
 
-    assertThatThrownBy(() -> pool.provision(1, taken))
+    assertThatThrownBy(() -> pool.updates.provision(1, taken))
         .hasMessageContaining("already has 1 references");
 
     assertThat(pool.mode()).isEqualTo(PoolMode.READ_ONLY);
@@ -56,7 +57,9 @@ class DataInvariantsTest {
   @Test
   void aBlockThatIsFreeIsNotOverwritten() throws IOException {
     var spare = pool.allocator.reserve(state, 1, List.of(false)).getFirst();
-    assertThat(pool.unshare(1, spare, block)).as("frees the block of another mapping").isTrue();
+    assertThat(pool.updates.unshare(1, spare, block))
+        .as("frees the block of another mapping")
+        .isTrue();
 
     assertThatThrownBy(() -> device.write(0, bytes(2, BLOCK)))
         .isInstanceOf(StorageException.Damaged.class)

@@ -82,6 +82,21 @@ class DataPathTest {
     }
   }
 
+  /// ZFS syncs a dirty file to answer.
+  @Test
+  void smallFirstWritesSearchNoHolesWhereThatIsSlow() throws IOException {
+    disk.findsHolesQuickly = false;
+    try (var pool = open(clock)) {
+      var device = create(pool, 0);
+      for (long block = 0; block < 50; block++) {
+        device.write(block * BLOCK, bytes(1, 4096));
+      }
+
+      assertThat(disk.holeSearches).isZero();
+      assertHolds(device, 4096, BLOCK - 4096, 0);
+    }
+  }
+
   @Test
   void aJobIsLimitedOnlyWhileAVolumeUsesTheDisk() throws IOException {
     try (var pool = open(clock)) {
@@ -421,6 +436,8 @@ class DataPathTest {
     private final BitSet allocated = new BitSet();
     private final BitSet prefetched = new BitSet();
     private int allocations;
+    private int holeSearches;
+    private boolean findsHolesQuickly = true;
     private int prefetchedAtFirstRead = -1;
     private long freeBytes = Long.MAX_VALUE;
 
@@ -498,7 +515,13 @@ class DataPathTest {
 
     @Override
     public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
+      holeSearches++;
       content.extents(offset, lengthBytes, visitor);
+    }
+
+    @Override
+    public boolean findsHolesQuickly() {
+      return findsHolesQuickly;
     }
 
     @Override

@@ -130,8 +130,9 @@ public record ApiResponse(
   ///
   /// @throws InvalidJsonException if it is malformed
   public @Nullable Object recordableTree() throws InvalidJsonException {
-    // A streamed response gets a buffered recordable body only from withRecordable(), as JSON.
-    boolean isJson = mediaType.endsWith("json") || content instanceof StreamingBody;
+    // A streamed or empty response gets a recordable body only from withRecordable(), as JSON.
+    boolean isJson =
+        mediaType.endsWith("json") || content instanceof StreamingBody || status == 204;
     return recordable instanceof BufferedBody(var bytes) && bytes.length > 0 && isJson
         ? Json.read(bytes)
         : null;

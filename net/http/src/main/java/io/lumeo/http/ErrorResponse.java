@@ -1,6 +1,8 @@
 package io.lumeo.http;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.problem.Message;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -31,7 +33,7 @@ public record ErrorResponse(
     ProblemCode code,
     String reason,
     List<Remedy> remedies,
-    @OmitIfNull @Nullable List<Message> messages)
+    @JsonInclude(NON_NULL) @Nullable List<Message> messages)
     implements ErrorResponseRecordBuilder.With {
   public static final String MEDIA_TYPE = "application/problem+json";
   private static final String TYPE_PREFIX = "urn:lumeo:problem:";

@@ -1,5 +1,8 @@
 package io.lumeo.http;
 
+import io.lumeo.common.BoundedCall;
+import io.lumeo.common.ProxyVariables;
+import io.lumeo.common.TrustedAuthorities;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -19,15 +22,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
 import org.apache.hc.client5.http.ClientProtocolException;
 import org.apache.hc.client5.http.HttpHostConnectException;
 import org.apache.hc.client5.http.SystemDefaultDnsResolver;
+import org.apache.hc.client5.http.auth.AuthScope;
+import org.apache.hc.client5.http.auth.Credentials;
+import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
@@ -37,8 +39,10 @@ import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.BasicHttpClientConnectionManager;
 import org.apache.hc.client5.http.impl.io.ManagedHttpClientConnectionFactory;
+import org.apache.hc.client5.http.impl.routing.DefaultProxyRoutePlanner;
 import org.apache.hc.client5.http.impl.routing.DefaultRoutePlanner;
 import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
+import org.apache.hc.client5.http.routing.HttpRoutePlanner;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
@@ -57,7 +61,6 @@ import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.apache.hc.core5.http.protocol.HttpCoreContext;
 import org.apache.hc.core5.net.URIAuthority;
-import org.apache.hc.core5.ssl.SSLContexts;
 import org.apache.hc.core5.util.Timeout;
 import org.jspecify.annotations.Nullable;
 
@@ -66,13 +69,27 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param timeout for a whole request, from the name lookup to the last byte
 /// @param maxBodyBytes a longer response body is an error; with 0 the body is not read
-/// @param tls the trusted CAs and the client certificate; null for the JVM's defaults
+/// @param tls the trusted CAs and the client certificate; null for the system's CAs
 /// @param resolver returns the only addresses to connect to, so no proxy is used; null for the
 ///   JVM's name service and proxy settings. TLS verifies the name in the URI either way
+/// @param proxy takes all requests, and resolves their names itself
 public record HttpClient(
-    Duration timeout, int maxBodyBytes, @Nullable SSLContext tls, @Nullable HostResolver resolver) {
+    Duration timeout,
+    int maxBodyBytes,
+    @Nullable SSLContext tls,
+    @Nullable HostResolver resolver,
+    ProxyVariables.@Nullable Proxy proxy) {
   private static final Http1Config HEAD_LIMITS =
       Http1Config.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
+
+  /// Creates a client without a proxy of its own.
+  public HttpClient(
+      Duration timeout,
+      int maxBodyBytes,
+      @Nullable SSLContext tls,
+      @Nullable HostResolver resolver) {
+    this(timeout, maxBodyBytes, tls, resolver, null);
+  }
 
   /// Resolves a host name, once per request.
   @FunctionalInterface
@@ -120,26 +137,41 @@ public record HttpClient(
   /// @throws IllegalArgumentException if a header has control characters
   public Response send(String method, URI uri, Map<String, String> headers, byte[] body)
       throws IOException {
+    return send(method, uri, headers, body, response -> response.bytes(maxBodyBytes));
+  }
+
+  /// Like [#send(String, URI, Map, byte[])], but drops the end of a body that is too long.
+  public Response sendAndTruncate(String method, URI uri, Map<String, String> headers, byte[] body)
+      throws IOException {
+    return send(method, uri, headers, body, response -> response.body().readNBytes(maxBodyBytes));
+  }
+
+  private interface BodyReader {
+    byte[] read(Response response) throws IOException;
+  }
+
+  private Response send(
+      String method, URI uri, Map<String, String> headers, byte[] body, BodyReader reader)
+      throws IOException {
     var request = new HttpUriRequestBase(method, URI.create(uri.toASCIIString()));
     fill(request, headers, body);
     var connected = new AtomicBoolean();
-    var client = client(connected);
+    boolean usesTls = "https".equalsIgnoreCase(uri.getScheme());
+    var client =
+        client(connected, tls == null && usesTls ? TrustedAuthorities.system().context() : tls);
     // On its own thread, because a name lookup cannot be interrupted.
-    var exchange = new FutureTask<>(() -> execute(client, request));
-    Thread.ofPlatform().daemon().name("http to " + uri.getHost()).start(exchange);
+    var exchange =
+        BoundedCall.start("http to " + uri.getHost(), () -> execute(client, request, reader));
     try {
-      return exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException _) {
-      throw connected.get()
-          ? new SocketTimeoutException("Read timed out")
-          : new ConnectTimeoutException();
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted");
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+      return exchange
+          .await(timeout)
+          .result()
+          .orElseThrow(() ->
+              connected.get()
+                  ? new SocketTimeoutException("Read timed out")
+                  : new ConnectTimeoutException());
     } finally {
-      if (exchange.cancel(true)) {
+      if (exchange.cancel()) {
         // This closes the socket, which an interrupt does not, and then waits for a name lookup.
         Thread.ofPlatform().daemon().name("http-cancel").start(request::cancel);
       }
@@ -184,11 +216,12 @@ public record HttpClient(
   }
 
   /// Closes the client, not the response, which would read the rest of the body.
-  private Response execute(CloseableHttpClient client, ClassicHttpRequest request)
+  private Response execute(
+      CloseableHttpClient client, ClassicHttpRequest request, BodyReader reader)
       throws IOException {
     try (client) {
       var response = response(client.executeOpen(null, request, null));
-      var body = maxBodyBytes == 0 ? new byte[0] : response.bytes(maxBodyBytes);
+      var body = maxBodyBytes == 0 ? new byte[0] : reader.read(response);
       return new Response(response.status(), response.headers(), new ByteArrayInputStream(body));
     } catch (HttpHostConnectException e) {
       // Callers name the host, which a resolver may have replaced.
@@ -216,12 +249,14 @@ public record HttpClient(
     return (IOException) new ProtocolException("the response is not HTTP").initCause(cause);
   }
 
-  private CloseableHttpClient client(AtomicBoolean connected) {
+  private CloseableHttpClient client(AtomicBoolean connected, @Nullable SSLContext context) {
     var dns =
         new SystemDefaultDnsResolver() {
           @Override
           public InetAddress[] resolve(String host) throws UnknownHostException {
-            return resolver == null ? super.resolve(host) : resolver.addresses(host);
+            return resolver == null || proxy != null
+                ? super.resolve(host)
+                : resolver.addresses(host);
           }
         };
     var utf8 =
@@ -233,7 +268,7 @@ public record HttpClient(
         BasicHttpClientConnectionManager.create(
             null,
             dns,
-            this::tlsStrategy,
+            scheme -> tlsStrategy(scheme, context),
             ManagedHttpClientConnectionFactory.builder()
                 .http1Config(HEAD_LIMITS)
                 .charCodingConfig(utf8)
@@ -242,14 +277,12 @@ public record HttpClient(
         ConnectionConfig.custom().setSocketTimeout(Timeout.DISABLED).build());
     return HttpClients.custom()
         .setConnectionManager(connections)
-        .setRoutePlanner(
-            resolver == null
-                ? new SystemDefaultRoutePlanner(ProxySelector.getDefault())
-                : new DefaultRoutePlanner(null))
+        .setRoutePlanner(routePlanner())
+        .setDefaultCredentialsProvider((scope, _) -> proxyCredentials(scope))
         .setDefaultRequestConfig(
             RequestConfig.custom()
                 .setProtocolUpgradeEnabled(false)
-                .setAuthenticationEnabled(false)
+                .setAuthenticationEnabled(proxy != null)
                 .build())
         .setDefaultCookieSpecRegistry(
             RegistryBuilder.<CookieSpecFactory>create()
@@ -272,12 +305,27 @@ public record HttpClient(
         .build();
   }
 
-  private @Nullable TlsSocketStrategy tlsStrategy(String scheme) {
-    return scheme.equalsIgnoreCase("https")
-        ? new DefaultClientTlsStrategy(
-            tls == null ? SSLContexts.createSystemDefault() : tls,
-            HostnameVerificationPolicy.BUILTIN,
-            null)
+  private HttpRoutePlanner routePlanner() {
+    if (proxy != null) {
+      return new DefaultProxyRoutePlanner(HttpHost.create(proxy.address()));
+    }
+    return resolver == null
+        ? new SystemDefaultRoutePlanner(ProxySelector.getDefault())
+        : new DefaultRoutePlanner(null);
+  }
+
+  private @Nullable Credentials proxyCredentials(AuthScope scope) {
+    return proxy != null
+            && !proxy.user().isEmpty()
+            && proxy.address().getHost().equalsIgnoreCase(scope.getHost())
+        ? new UsernamePasswordCredentials(proxy.user(), proxy.password().toCharArray())
+        : null;
+  }
+
+  private static @Nullable TlsSocketStrategy tlsStrategy(
+      String scheme, @Nullable SSLContext context) {
+    return scheme.equalsIgnoreCase("https") && context != null
+        ? new DefaultClientTlsStrategy(context, HostnameVerificationPolicy.BUILTIN, null)
         : null;
   }
 }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.JsonSchema;
+import io.lumeo.common.json.JsonTypes;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -16,8 +17,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Generates the OpenAPI 3.1 document from the routes and their records, so the two cannot diverge.
@@ -40,13 +43,25 @@ public final class OpenApiGenerator {
 
   private final Map<Class<?>, String> names = new HashMap<>();
 
-  private OpenApiGenerator(Info info) {
+  /// The names of top-level types, which nested types do not get.
+  private final Set<String> reserved;
+
+  private OpenApiGenerator(Info info, Set<String> reserved) {
     this.info = info;
+    this.reserved = reserved;
   }
 
   /// The document as a JSON tree.
   public static Map<String, Object> generate(List<ApiRoute> routes, Info info) {
-    return new OpenApiGenerator(info).document(routes);
+    // Otherwise a name would depend on which type occurs first.
+    var survey = new OpenApiGenerator(info, Set.of());
+    var _ = survey.document(routes);
+    var topLevel =
+        survey.names.keySet().stream()
+            .filter(type -> !type.isMemberClass())
+            .map(JsonTypes::schemaName)
+            .collect(Collectors.toSet());
+    return new OpenApiGenerator(info, topLevel).document(routes);
   }
 
   private Map<String, Object> document(List<ApiRoute> routes) {
@@ -170,19 +185,19 @@ public final class OpenApiGenerator {
 
   /// The simple name, unless another class has taken it.
   private String name(Class<?> type) {
-    return names.containsValue(JsonRecordMapper.schemaName(type))
+    var simple = JsonTypes.schemaName(type);
+    return names.containsValue(simple) || (type.isMemberClass() && reserved.contains(simple))
         ? type.getName().replace("io.lumeo.", "").replace('$', '.')
-        : JsonRecordMapper.schemaName(type);
+        : simple;
   }
 
   private Map<String, Object> oneOf(Class<?> sealed) {
     var subtypes = new ArrayList<Object>();
     var mapping = new LinkedHashMap<String, Object>();
-    for (var subtype : JsonRecordMapper.readableSubtypes(sealed)) {
+    for (var subtype : JsonTypes.subtypes(sealed)) {
       var reference = schema(subtype);
       subtypes.add(reference);
-      mapping.put(
-          JsonRecordMapper.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
+      mapping.put(JsonTypes.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
     }
     var discriminator = Map.of("propertyName", JsonRecordMapper.TYPE, "mapping", mapping);
     return Map.of("oneOf", subtypes, "discriminator", discriminator);
@@ -191,15 +206,15 @@ public final class OpenApiGenerator {
   private Map<String, Object> object(Class<?> record) {
     var properties = new LinkedHashMap<String, Object>();
     var required = new ArrayList<String>();
-    JsonRecordMapper.typeName(record)
+    JsonTypes.typeName(record)
         .ifPresent(name -> {
           properties.put(JsonRecordMapper.TYPE, Map.of("type", "string", "enum", List.of(name)));
           required.add(JsonRecordMapper.TYPE);
         });
-    for (var component : JsonRecordMapper.fieldComponents(record)) {
+    for (var component : JsonTypes.fieldComponents(record)) {
       var field = info.fieldName().apply(component.getName());
       properties.put(field, property(component));
-      if (!JsonRecordMapper.isOptional(component)) {
+      if (!JsonTypes.isOptional(component)) {
         required.add(field);
       }
     }
@@ -209,7 +224,7 @@ public final class OpenApiGenerator {
   private Map<String, Object> property(RecordComponent component) {
     var given = component.getAnnotation(JsonSchema.class);
     var value = given == null ? value(component.getGenericType()) : schema(given);
-    return JsonRecordMapper.isNullable(component) ? orNull(value) : value;
+    return JsonTypes.isNullable(component) ? orNull(value) : value;
   }
 
   private static Map<String, Object> orNull(Map<String, Object> value) {
@@ -239,8 +254,10 @@ public final class OpenApiGenerator {
           Map.of("type", "object", "additionalProperties", value(map.getActualTypeArguments()[1]));
       case Class<?> enumeration when enumeration.isEnum() ->
           Map.of("type", "string", "enum", enumValues(enumeration));
-      case Class<?> item when item.isRecord() || item.isSealed() ->
-          schema(JsonRecordMapper.serializedType(item));
+      case Class<?> item when JsonTypes.serializedType(item) != item ->
+          value(JsonTypes.serializedType(item));
+      case Class<?> item when item.isRecord() || item.isSealed() -> schema(item);
+      case ParameterizedType generic -> value(generic.getRawType());
       case Class<?> simple -> simple(simple);
       default -> throw new IllegalArgumentException("no OpenAPI schema for " + type);
     };
@@ -255,6 +272,7 @@ public final class OpenApiGenerator {
   private static Map<String, Object> simple(Class<?> type) {
     return switch (type.getSimpleName()) {
       case "Object" -> Map.of();
+      case "Map" -> Map.of("type", "object");
       case "String", "Path" -> Map.of("type", "string");
       case "LocalDate" -> Map.of("type", "string", "format", "date");
       case "Duration" -> Map.of("type", "string", "format", "duration");

@@ -1,10 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.change.ChangeRecorder;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.process.ClockJumpDetector;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditLogLocation;
@@ -12,6 +9,9 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.AuditSpaceReserve;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeRecorder;
+import io.lumeo.changes.ChangeService;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigParseResult;

@@ -1,10 +1,12 @@
 package io.lumeo.agent;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
@@ -40,7 +42,9 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
   ///
   /// @param snapshotsBytes the space that deleting all its snapshots would free; null if unknown
   public record Count(
-      long exclusiveBytes, Instant countedAt, @OmitIfNull @Nullable Long snapshotsBytes) {
+      long exclusiveBytes,
+      Instant countedAt,
+      @JsonInclude(NON_NULL) @Nullable Long snapshotsBytes) {
     public Count(long exclusiveBytes, Instant countedAt) {
       this(exclusiveBytes, countedAt, null);
     }

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.ThreadLivenessTracker;
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.common.process.ThreadLivenessTracker;
+import io.lumeo.common.process.TimeSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

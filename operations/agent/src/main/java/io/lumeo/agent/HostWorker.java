@@ -1,9 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
-import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.agent.process.ClockJumpDetector;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.BackupScheduler;
@@ -14,6 +11,9 @@ import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.InstrumentedCommandRunner.Prefetch;
+import io.lumeo.changes.InterruptedPlanRecovery;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.AutoExtendTargetKind;
@@ -131,7 +131,7 @@ final class HostWorker {
     var context =
         new JobRunContext(
             host, state, monitoring, clock::recentJump, ConcurrentHashMap.newKeySet(), stopping);
-    this.recovery = new InterruptedPlanRecovery(host, state);
+    this.recovery = state.planRecovery(host);
     this.growth = new AutoExtendRun(context);
     this.scheduler = new SnapshotScheduler(context);
     this.maintenance = new ScheduledMaintenance(context);

@@ -2,10 +2,12 @@ package io.lumeo.agent;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.ForwardingMonitoring;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -58,11 +60,16 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageException {
-    var diagnosis = system.monitoring().diagnose(advisors);
-    return new HealthCheckResult(
-        scoped(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
+  public SystemMonitoring monitoring() {
+    return new ForwardingMonitoring(system) {
+      @Override
+      public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+          throws StorageException {
+        var diagnosis = system.monitoring().diagnose(advisors);
+        return new HealthCheckResult(
+            scoped(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
+      }
+    };
   }
 
   @Override

@@ -1,8 +1,8 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -79,7 +79,7 @@ public record JobRunContext(
     return AuditIntent.scheduled(actor, verb, name(), target);
   }
 
-  /// Changes the host; see [io.lumeo.agent.change.ChangeService#attempt].
+  /// Changes the host; see [io.lumeo.changes.ChangeService#attempt].
   public JobActionResult attempt(AuditIntent intent, Change change, String reason)
       throws IOException {
     return state.changes().attempt(system(), intent, change, reason, ProgressMonitor.none());

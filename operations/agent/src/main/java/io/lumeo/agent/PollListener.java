@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
+import io.lumeo.changes.InstrumentedCommandRunner.Prefetch;
 import java.util.List;
 
 /// Receives the result of each poll. Calls for one host are sequential, calls for different hosts

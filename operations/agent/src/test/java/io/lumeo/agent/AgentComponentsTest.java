@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.change.JobActionResult.Done;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.agent.process.PendingConfigReload;
 import io.lumeo.agent.process.SignalHandlers;
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.changes.JobActionResult.Done;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.plan.PlanOutcome;

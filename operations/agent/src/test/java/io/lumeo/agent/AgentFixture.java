@@ -1,7 +1,5 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.change.ChangeRecorder;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditLogLocation;
@@ -9,6 +7,8 @@ import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.SecretRedactor;
+import io.lumeo.changes.ChangeRecorder;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;

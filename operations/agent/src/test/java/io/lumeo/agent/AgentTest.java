@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeAuthor;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.configuration.SecretReader;

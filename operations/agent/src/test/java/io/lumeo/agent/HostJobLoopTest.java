@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.common.process.TimeSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,7 +1,8 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.changes.InstrumentedCommandRunner;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmStorageSystem;

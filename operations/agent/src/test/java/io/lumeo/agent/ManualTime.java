@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.common.process.TimeSource;
 import java.time.Duration;
 import java.time.Instant;
 

@@ -2,11 +2,12 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.changes.InstrumentedCommandRunner;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.ArrayList;
 import java.util.List;

@@ -393,6 +393,8 @@ public final class BuiltInAlertRules {
                   manual("Test the channel after fixing it."));
       case POOL_OVER_PROVISIONED, SNAPSHOT_OLD, GROUP_FULL, TOOL_WARNING, CLUSTER_PROBLEM ->
           checked(code, new Step(Severity.INFO, 1), warning(2));
+      // A quorum is a fact that does not hover near a threshold.
+      case NO_QUORUM -> checked(code, new Step(code.severity(), 1)).minutes(2, 0);
       default -> checked(code, new Step(code.severity(), 1));
     };
   }

@@ -21,6 +21,7 @@ public final class RecordingHttpServer implements AutoCloseable {
 
   public final List<Request> requests = new CopyOnWriteArrayList<>();
   public volatile int status = 200;
+  public volatile String reply = "";
   private final HttpServer server;
 
   private RecordingHttpServer(HttpServer server) {
@@ -38,7 +39,9 @@ public final class RecordingHttpServer implements AutoCloseable {
           if (status >= 300 && status < 400) {
             exchange.getResponseHeaders().add("Location", "http://127.0.0.1:9/");
           }
-          exchange.sendResponseHeaders(status, -1);
+          var bytes = reply.getBytes(StandardCharsets.UTF_8);
+          exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
+          exchange.getResponseBody().write(bytes);
           exchange.close();
         });
     server.start();

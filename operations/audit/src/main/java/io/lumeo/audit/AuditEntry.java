@@ -44,6 +44,12 @@ public record AuditEntry(
   /// The key in [#before] for the name of a snapshot's volume.
   public static final String ORIGIN_NAME = "volumeName";
 
+  /// The key in [#after] for the problem code of a failure, or [#CANCELLED].
+  public static final String PROBLEM = "problem";
+
+  /// The [#PROBLEM] of work that was stopped on purpose.
+  public static final String CANCELLED = "cancelled";
+
   /// An entry with only the required fields.
   public static AuditEntry of(
       String actor, String source, String verb, AuditResult result, String reason) {

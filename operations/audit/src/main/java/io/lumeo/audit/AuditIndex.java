@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jdbi.v3.core.Handle;
 
 /// The audit log's search index in the state file, and a second witness of every hash. Old records
@@ -75,15 +77,12 @@ public final class AuditIndex {
     query.result().ifPresent(result -> conditions.put("result = ?", result.label()));
     query.target().ifPresent(target -> conditions.put(HAS_TARGET, target));
     query.before().ifPresent(before -> conditions.put("sequence < ?", before));
-    query
-        .text()
-        .map(text -> "%" + escapeLike(text.toLowerCase(Locale.ROOT)) + "%")
-        .ifPresent(pattern -> conditions.put("lower(line) LIKE ? ESCAPE '!'", pattern));
     var values = new ArrayList<>(conditions.values());
     var clauses = new ArrayList<>(conditions.keySet());
     if (!query.verbs().isEmpty()) {
       clauses.add(hasVerb(query.verbs(), values));
     }
+    query.searchTerms().forEach(any -> clauses.add(hasAny(any, values)));
     values.add(query.limit());
     var where = clauses.isEmpty() ? "" : " WHERE " + String.join(" AND ", clauses);
     return database.read(handle ->
@@ -137,6 +136,20 @@ public final class AuditIndex {
   /// The number that a query gives; 0 when it gives none.
   private static long number(Handle handle, String query, Object... values) {
     return handle.select(query, values).map((row, context) -> row.getLong(1)).one();
+  }
+
+  /// SQLite folds only ASCII, so a term is tried as it was typed and in lower case.
+  private static String hasAny(List<String> terms, List<Object> values) {
+    var patterns =
+        terms.stream()
+            .flatMap(term -> Stream.of(term, term.toLowerCase(Locale.ROOT)))
+            .distinct()
+            .map(term -> "%" + escapeLike(term) + "%")
+            .toList();
+    values.addAll(patterns);
+    return patterns.stream()
+        .map(_ -> "lower(line) LIKE lower(?) ESCAPE '!'")
+        .collect(Collectors.joining(" OR ", "(", ")"));
   }
 
   /// Escapes a text for `LIKE`.

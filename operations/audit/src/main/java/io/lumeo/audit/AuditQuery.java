@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /// A filter for audit records. All conditions must match; results are newest first.
 ///
@@ -13,7 +14,7 @@ import java.util.OptionalLong;
 /// @param verbs the verbs to match, or empty for all; one that ends with `.` is a prefix:
 ///   `snapshot.`
 /// @param before the upper bound of the sequence number, exclusive
-/// @param text a case-insensitive substring
+/// @param text terms that must all occur in the record's line, in any case; `a|b` is either
 /// @param limit the maximum number of results
 @RecordBuilder
 public record AuditQuery(
@@ -27,6 +28,10 @@ public record AuditQuery(
     Optional<String> text,
     int limit)
     implements AuditQueryRecordBuilder.With {
+
+  // SQLite limits the depth of an expression to 1,000.
+  private static final int MAX_TERMS = 30;
+  private static final int MAX_ALTERNATIVES = 300;
 
   public AuditQuery {
     verbs = List.copyOf(verbs);
@@ -56,6 +61,17 @@ public record AuditQuery(
   /// Returns a copy restricted to records before this sequence number.
   public AuditQuery olderThan(long sequence) {
     return withBefore(OptionalLong.of(sequence));
+  }
+
+  /// The first terms of [#text], each with its alternatives. A record has the two parts of
+  /// `VOLUME@SNAPSHOT` in separate fields.
+  List<List<String>> searchTerms() {
+    return text.stream()
+        .flatMap(all -> Stream.of(all.strip().split("[\\s@]+")))
+        .limit(MAX_TERMS)
+        .map(term -> Stream.of(term.split("\\|")).limit(MAX_ALTERNATIVES).toList())
+        .filter(any -> !any.isEmpty())
+        .toList();
   }
 
   /// Whether a verb is the wanted one, or begins with it if that ends with a dot.

@@ -20,6 +20,10 @@ final class AuditSearch {
   private final List<String> terms;
 
   private final List<String> verbs;
+
+  /// Each term of the query's text, with its alternatives.
+  private final List<List<String>> searched;
+
   private final List<AuditRecord> found = new ArrayList<>();
 
   private AuditSearch(AuditQuery query, long before) {
@@ -29,6 +33,10 @@ final class AuditSearch {
         Stream.of(query.actor(), query.target(), query.result().map(AuditResult::label))
             .flatMap(Optional::stream)
             .map(AuditLineCodec::quoted)
+            .toList();
+    searched =
+        query.searchTerms().stream()
+            .map(any -> any.stream().map(AuditSearch::lower).toList())
             .toList();
     verbs =
         query.verbs().stream()
@@ -99,7 +107,12 @@ final class AuditSearch {
   private boolean mayMatch(String line) {
     return terms.stream().allMatch(line::contains)
         && (verbs.isEmpty() || verbs.stream().anyMatch(line::contains))
-        && (query.text().isEmpty() || lower(line).contains(lower(query.text().get())));
+        && hasText(line);
+  }
+
+  private boolean hasText(String line) {
+    var lowered = searched.isEmpty() ? "" : lower(line);
+    return searched.stream().allMatch(any -> any.stream().anyMatch(lowered::contains));
   }
 
   private boolean matches(AuditRecord item, String line) {
@@ -112,7 +125,7 @@ final class AuditSearch {
         && query.result().stream().allMatch(entry.result()::equals)
         && query.target().stream().allMatch(entry.targets()::contains)
         && isBefore(query.before(), item.sequence())
-        && query.text().stream().allMatch(text -> lower(line).contains(lower(text)));
+        && hasText(line);
   }
 
   private static boolean isBefore(OptionalLong limit, long sequence) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,6 +67,25 @@ class AuditSummaryTest {
           .extracting(item -> item.entry().verb())
           .containsExactly("backup.create", "begin.backup.create");
     }
+  }
+
+  @Test
+  void aSearchNeedsEachTermOrAnAlternative(@TempDir Path directory) throws IOException {
+    try (var fixture = new AuditLogFixture(directory, false, 1 << 20)) {
+      var log = fixture.log();
+      log.append(AuditEntry.of("ada", "local", "volume.create", AuditResult.DONE, "Büro"));
+      log.append(AuditEntry.of("ada", "local", "volume.delete", AuditResult.DONE, "mail"));
+
+      assertThat(verbs(log, " büro  ADA")).containsExactly("volume.create");
+      assertThat(verbs(log, "mail trash|volume.delete")).containsExactly("volume.delete");
+      assertThat(verbs(log, "mail büro")).isEmpty();
+    }
+  }
+
+  private static List<String> verbs(AuditLog log, String text) throws IOException {
+    return log.search(AuditQuery.latest(9).withText(Optional.of(text))).stream()
+        .map(item -> item.entry().verb())
+        .toList();
   }
 
   private static AuditEntry intent(String verb, String decision) {

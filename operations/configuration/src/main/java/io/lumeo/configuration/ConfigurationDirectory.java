@@ -2,10 +2,10 @@ package io.lumeo.configuration;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.DurableFiles;
+import io.lumeo.common.text.EditedText;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /// The configuration files on disk: the main file, followed by the files of the adjacent `conf.d`
@@ -153,18 +152,22 @@ public final class ConfigurationDirectory {
       if (bytes.length > MAX_BYTES) {
         throw new IOException("%s is larger than %d bytes".formatted(file, MAX_BYTES));
       }
-      var text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      return new ConfigSourceFile(name, text);
-    } catch (CharacterCodingException e) {
-      throw new IOException("%s is not UTF-8 text".formatted(file), e);
+      return new ConfigSourceFile(name, EditedText.decode(file, bytes));
     }
   }
 
   private static boolean hasContent(Path file, String text) throws IOException {
-    var bytes = text.getBytes(StandardCharsets.UTF_8);
-    return Files.isRegularFile(file)
-        && Files.size(file) == bytes.length
-        && Arrays.equals(Files.readAllBytes(file), bytes);
+    if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
+      return false;
+    }
+    try {
+      return EditedText.read(file).equals(text);
+    } catch (IOException e) {
+      if (e.getCause() instanceof CharacterCodingException) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   /// A server that runs as another user must still be able to read what root has written.

@@ -77,9 +77,20 @@ public final class ConfigurationReader {
   private ConfigParseResult read(
       List<ConfigSourceFile> sources, BooleanSupplier cancelled, Predicate<String> keys) {
     var errors = new ArrayList<ConfigError>();
+    var files = new ArrayList<YamlNode.Mapping>();
+    boolean isComplete = true;
+    for (var source : sources) {
+      int known = errors.size();
+      var file = BoundedYamlParser.parse(source, errors);
+      file.ifPresent(files::add);
+      isComplete &= file.isPresent() || errors.size() == known;
+    }
+    if (!isComplete) {
+      // Whatever refers to the unreadable file would be reported too.
+      return new ConfigParseResult.Invalid(errors.stream().distinct().sorted().toList());
+    }
     var merged =
-        sources.stream()
-            .flatMap(source -> BoundedYamlParser.parse(source, errors).stream())
+        files.stream()
             .reduce((first, second) -> merge(first, second, errors))
             .orElse(YamlNode.Mapping.EMPTY);
     var context = new ConfigParseContext(errors, cancelled);

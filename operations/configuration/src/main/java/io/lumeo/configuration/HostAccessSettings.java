@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -54,14 +56,32 @@ public final class HostAccessSettings {
   /// The paths, such as `policies.before`, of those that `after` adds or changes. Removing one is
   /// harmless, except where that selects a default directory or listener.
   public static List<String> added(List<ConfigSourceFile> before, List<ConfigSourceFile> after) {
+    return added(before, after, _ -> false);
+  }
+
+  /// Like [#added(List, List)], without the channels that refer only to harmless files.
+  public static List<String> added(
+      List<ConfigSourceFile> before, List<ConfigSourceFile> after, Predicate<String> isHarmless) {
     var old = find(before);
     var now = find(after);
     var added = new HashSet<>(now);
     added.removeAll(old);
+    added.removeIf(one -> one.path().startsWith("channels.") && refersOnlyTo(one, isHarmless));
     old.stream()
         .filter(one -> WITH_DEFAULTS.contains(one.path()) && !now.contains(one))
         .forEach(added::add);
     return added.stream().map(Setting::path).distinct().sorted().toList();
+  }
+
+  private static boolean refersOnlyTo(Setting channel, Predicate<String> isHarmless) {
+    return channel.value() instanceof Map<?, ?> keys
+        && keys.entrySet().stream()
+            .allMatch(entry ->
+                entry.getKey() instanceof String key
+                    && !KEYS.contains(key)
+                    && (key.endsWith("File")
+                        ? isHarmless.test(String.valueOf(entry.getValue()))
+                        : !String.valueOf(entry.getValue()).contains("env:")));
   }
 
   /// Shows in full, one per line, each section and list item that `after` adds or changes, if it

@@ -3,7 +3,10 @@ package io.lumeo.configuration;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.configuration.settings.VolumeSelector;
+import io.lumeo.policies.CronSchedule;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// left unchanged. Hooks and copies are excluded on purpose: they run programs and move data, so
 /// they require write access to the files.
 ///
-/// @param schedule a cron expression, or `@hourly`, `@daily`, `@weekly`
+/// @param schedule a cron expression, a word such as `daily`, or a time such as `02:30`
 /// @param keep the number of latest snapshots to keep; replaces the per-period counts
 /// @param retention values by their keys under `retention:`, such as `daily`
 /// @param backups the names of repositories to back up to, in addition to the present ones
@@ -38,6 +41,10 @@ public record PolicyChange(
     @Nullable Boolean together,
     Map<String, Object> snapshot)
     implements PolicyChangeRecordBuilder.With {
+  public PolicyChange {
+    schedule = schedule == null ? null : CronSchedule.toCron(schedule);
+  }
+
   /// A change that leaves the backups as they are.
   public PolicyChange(
       List<VolumeSelector> volumes,
@@ -72,6 +79,14 @@ public record PolicyChange(
       keys.put("onOriginGrowth", JsonRecordMapper.enumName(onOriginGrowth));
     }
     return keys;
+  }
+
+  /// A new policy records the machine's time zone, so that it keeps its times if that changes. A
+  /// policy without one is in UTC.
+  public PolicyChange orInZone(ZoneId machine) {
+    return zone != null || machine.normalized().equals(ZoneOffset.UTC)
+        ? this
+        : withZone(machine.getId());
   }
 
   /// Whether it changes where backups go or how long they stay.

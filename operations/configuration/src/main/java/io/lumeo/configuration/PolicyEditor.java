@@ -1,6 +1,8 @@
 package io.lumeo.configuration;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.InvalidQuantityException;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
@@ -357,7 +359,16 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
 
   /// The keys under `retention:` that have to be written.
   private static Map<String, Object> retention(
-      @Nullable Integer keep, PolicyChange requested, RetentionPolicy now) {
+      @Nullable Integer keep, PolicyChange requested, RetentionPolicy now) throws StorageException {
+    for (var value : requested.retention().values()) {
+      if (value instanceof String age && !age.equals("never")) {
+        try {
+          UnitFormat.parseRetention(age);
+        } catch (InvalidQuantityException e) {
+          throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
+        }
+      }
+    }
     var keys = new LinkedHashMap<String, Object>();
     if (keep != null) {
       keys.put("last", keep);

@@ -2,10 +2,9 @@ package io.lumeo.configuration;
 
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.common.text.EditedText;
 import io.lumeo.common.text.UndecodableTextException;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -85,12 +84,7 @@ public final class SecretReader {
     if (Files.size(file) > MAX_BYTES) {
       throw new IOException("%s is too large for a secret".formatted(file));
     }
-    try {
-      return firstLine(file, Files.readString(file, StandardCharsets.UTF_8));
-    } catch (CharacterCodingException e) {
-      // The cause is omitted so that it cannot leak any of the content.
-      throw new IOException("%s is not UTF-8 text".formatted(file));
-    }
+    return firstLine(file, EditedText.read(file));
   }
 
   private static Secret firstLine(Path file, String text) throws IOException {

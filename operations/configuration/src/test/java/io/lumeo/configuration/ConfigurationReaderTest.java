@@ -21,7 +21,9 @@ import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
+import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.MinFreeSpaceRule;
@@ -40,10 +42,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigurationReaderTest {
 
@@ -686,7 +691,7 @@ class ConfigurationReaderTest {
             "6: hosts[5].deadline: '2000000d' is longer than a century",
             "9: policies[p].enabled: expected true or false but found the text 'yes'",
             "10: policies[p].volumes: expected a list ('- …' lines or [ … ]) but found a mapping",
-            "11: policies[p].schedule: expected a schedule such as '15 3 * * *' or '@daily' but found a list",
+            "11: policies[p].schedule: expected a schedule such as daily, 02:30 or '*/15 * * * *' but found a list",
             "12: policies[p].retention: expected a mapping (hourly, daily, weekly, monthly, quarterly,"
                 + " yearly, last, within, deletedVolumes, minKeep, limit, clockLimit, keep) but found the number"
                 + " 7",
@@ -694,8 +699,8 @@ class ConfigurationReaderTest {
             "14: policies[p].minimumFree.amount: 1.5 has no unit; expected a size such as"
                 + " 10GiB or a percentage such as 20%",
             "16: policies[q].volumes: must not be an empty list",
-            "17: policies[q].schedule: 'nonsense' is not a valid schedule: nonsense is not"
-                + " a minute; use 0 to 59",
+            "17: policies[q].schedule: 'nonsense' is not a valid schedule: write a time such as"
+                + " 02:30, a word such as daily, or five cron fields",
             "18: policies[q].zone: 'Mars' is not an IANA time zone, such as Europe/Berlin or UTC",
             "19: policies[q].retention.daily: 99999999999 must be between 0 and 100000",
             "19: policies[q].retention.keep: 'newst' is not one of newest, oldest; did you mean"
@@ -821,5 +826,16 @@ class ConfigurationReaderTest {
     for (var error : SampleConfig.errors(text.toString())) {
       assertThat(error).doesNotContain("\n");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"*/15 * * * *", "@daily", "* * * * *"})
+  void anUnquotedScheduleAsksForQuotes(String schedule) {
+    var errors = new ArrayList<ConfigError>();
+    var text = "policies:\n  - id: docs\n    schedule: " + schedule + "\n";
+
+    BoundedYamlParser.parse(new ConfigSourceFile("lumeo.yaml", text), errors);
+
+    assertThat(errors).singleElement().asString().contains("put it in quotes");
   }
 }

@@ -8,10 +8,13 @@ import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PolicyEditorTest {
   private static final String BY_HAND =
@@ -120,5 +123,16 @@ class PolicyEditorTest {
       assertThatThrownBy(() -> editor.change(id, change("@daily", 5)))
           .isInstanceOf(StorageException.Refused.class);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"America/Los_Angeles", "GMT+08:00", "UTC"})
+  void aNewPolicyRecordsTheZoneOfTheMachine(ZoneId machine) throws StorageException {
+    var wanted = change("02:30", 7).orInZone(machine);
+
+    var added = editor(editor(BY_HAND).add("web", wanted, Set.of())).configuration().policy("web");
+
+    assertThat(added.timetable().zone()).isEqualTo(machine);
+    assertThat(added.timetable().schedule()).isEqualTo("30 2 * * *");
   }
 }

@@ -5,12 +5,13 @@ import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.Locale;
 
 /// The over-provisioning of a thin pool: its volumes' virtual sizes against its real size. At a
 /// ratio of 2 the pool is full when every volume is half written.
 ///
-/// @param provisionedBytes the sizes of the active thin volumes, without snapshots
+/// @param provisionedBytes the sizes of the active thin volumes, without snapshots and the trash
 /// @param provisionedWithSnapshotsBytes the same with snapshots, each counted at its full size
 /// @param sizeBytes the pool's data now
 /// @param reachableBytes what the pool's data can be extended to
@@ -34,7 +35,10 @@ public record OverProvisioningRatio(
     var provisioned = 0L;
     var withSnapshots = 0L;
     for (var volume : inventory.volumes()) {
-      if (volume.dataPool().equals(pool.uuid()) && volume.active() && isThin(volume)) {
+      if (volume.dataPool().equals(pool.uuid())
+          && volume.active()
+          && isThin(volume)
+          && !VolumeTags.isInTrash(volume.tags())) {
         long bytes = volume.sizeBytes();
         withSnapshots += bytes;
         provisioned += volume.isSnapshot() ? 0 : bytes;

@@ -28,7 +28,7 @@ public record TuningResult(
   }
 
   /// Returns the confidence interval of [#iops]. There is none if the benchmark had too few rounds,
-  /// or was run by release 0.3.0 or earlier.
+  /// or its stored result has no bounds.
   public Optional<MedianInterval> iopsInterval() {
     var low = figures.get(LOW_IOPS);
     var high = figures.get(HIGH_IOPS);

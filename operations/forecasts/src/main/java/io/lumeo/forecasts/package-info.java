@@ -1,4 +1,4 @@
 /// The history of usage and load, and forecasts of when space runs out.
 ///
-/// Start with [TimeSeriesStore] and [Forecaster]. See `docs/design/forecasts.md`.
+/// Start with [TimeSeriesStore] and [Forecaster]. See `docs/reference/forecasts.md`.
 package io.lumeo.forecasts;

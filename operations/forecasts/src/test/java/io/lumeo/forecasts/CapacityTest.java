@@ -132,6 +132,15 @@ class CapacityTest {
   }
 
   @Test
+  void aWriterThatHasStoppedRaisesNoAlert() {
+    var writing = minutes(0, 600, 1200, 1800);
+    var stopped = minutes(0, 600, 1200, 1800, 1800);
+
+    assertThat(BurstFillRate.of(writing, 2000, NOW).sustainedToFull(writing, 2000)).isNotNull();
+    assertThat(BurstFillRate.of(stopped, 2000, NOW).sustainedToFull(stopped, 2000)).isNull();
+  }
+
+  @Test
   void requirementUsesP90() {
     var inHalfAYear = SyntheticUsagePattern.at(90 + 180);
     var purchase =

@@ -20,10 +20,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// The figures of docs/design/forecasts.md: each recorded series is forecast from many days and
+/// The figures of docs/reference/forecasts.md: each recorded series is forecast from many days and
 /// compared with what came. `-Drewrite` writes them anew.
 class FiguresTest {
-  private static final Path DOCUMENT = RepositoryPaths.path(Path.of("docs/design/forecasts.md"));
+  private static final Path DOCUMENT = RepositoryPaths.path(Path.of("docs/reference/forecasts.md"));
   private static final String BEGIN = "<!-- figures: written by FiguresTest with -Drewrite -->\n";
   private static final String END = "<!-- end of figures -->\n";
   private static final long SEED = 20260101;

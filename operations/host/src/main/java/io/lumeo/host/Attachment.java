@@ -1,8 +1,10 @@
 package io.lumeo.host;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.problem.RemedyAction;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
@@ -34,7 +36,7 @@ public record Attachment(
     @Nullable String owner,
     Purpose purpose,
     VolumeSource source,
-    @OmitIfNull @Nullable Decryption decryption)
+    @JsonInclude(NON_NULL) @Nullable Decryption decryption)
     implements AttachmentRecordBuilder.With {
   /// Precedes the name of the record in the ID of an [#unreadable] attachment.
   static final String UNREADABLE = "unreadable/";
@@ -97,25 +99,11 @@ public record Attachment(
         new VolumeSource("", false));
   }
 
-  /// As [#unreadable], for a record of a release that is too old. It keeps its name and directory.
-  Attachment unsupported(String recordName) {
-    return new Attachment(
-        UNREADABLE + recordName,
-        name,
-        snapshot,
-        directory,
-        null,
-        Purpose.MOUNT,
-        new VolumeSource("", false),
-        null);
-  }
-
   boolean isUnreadable() {
     return id.startsWith(UNREADABLE);
   }
 
-  /// The ID of a volume whose UUID is taken by an attachment from a copy of its pool. It is no
-  /// field of its own, because a running 0.3.0 would reject that.
+  /// The ID of a volume whose UUID is taken by an attachment from a copy of its pool.
   static String idOfCopy(String uuid, Path directory) {
     return uuid
         + COPY

@@ -6,10 +6,14 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.ForwardingMonitoring;
+import io.lumeo.storage.ForwardingPlanRecovery;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -91,21 +95,8 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageException {
-    var result = system.monitoring().diagnose(advisors);
-    var inventory = withAttachments(result.inventory());
-    var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
-    var problems = new ArrayList<>(result.problems());
-    try {
-      new AttachmentHealthCheck(attachments)
-          .problems(it -> uuids.contains(it.volumeUuid()) && isOfThisSystem(it)).stream()
-              .filter(problem -> !isShownBy(inventory, problem))
-              .forEach(problems::add);
-    } catch (IOException e) {
-      throw StorageException.withContext("check the attached volumes", e);
-    }
-    return new HealthCheckResult(inventory, problems, result.exemptions());
+  public SystemMonitoring monitoring() {
+    return new AttachmentMonitoring();
   }
 
   /// The checks of an inventory report the states of its mounts.
@@ -122,32 +113,6 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   @Override
   public boolean isInUse(String volume) throws StorageException {
     return proxied(volume).isPresent() || system.isInUse(volume);
-  }
-
-  /// Adds the kernel's counters for attached volumes whose system counts no I/O. Those of a volume
-  /// that is its own device are read by the agent, on any host.
-  @Override
-  public IoSample ioCounters(Inventory seen) throws StorageException {
-    var own = system.monitoring().ioCounters(seen);
-    var counted = own.sources().stream().map(IoSource::uuid).collect(Collectors.toSet());
-    var sources = new ArrayList<IoSource>();
-    var uncounted =
-        seen.volumes().stream()
-            .map(Volume::uuid)
-            .filter(uuid -> !counted.contains(uuid))
-            .collect(Collectors.toSet());
-
-    try {
-      for (var status :
-          attached(it -> uncounted.contains(it.volumeUuid()) && !it.source().isDevice()).values()) {
-        KernelIoCounterReader.SYSTEM
-            .read(status.device())
-            .ifPresent(io -> sources.add(IoSource.ofVolume(status.attachment().volumeUuid(), io)));
-      }
-    } catch (IOException e) {
-      throw StorageException.from("read the I/O counters of attached volumes", e);
-    }
-    return own.plus(IoSample.of(sources));
   }
 
   private Inventory withAttachments(Inventory inventory) throws StorageException {
@@ -253,9 +218,15 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageException {
-    guard().check(plan.plan().change());
-    return system.recovery().resume(plan, progress);
+  public PlanRecovery recovery() {
+    return new ForwardingPlanRecovery(system) {
+      @Override
+      public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+          throws StorageException {
+        guard().check(plan.plan().change());
+        return system.recovery().resume(plan, progress);
+      }
+    };
   }
 
   private AttachedVolumeGuard guard() {
@@ -310,5 +281,58 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
 
   private boolean isOfThisSystem(Attachment attachment) {
     return poolDirectory.map(attachment::belongsTo).orElse(true);
+  }
+
+  /// Adds the problems and the I/O of the attachments.
+  private final class AttachmentMonitoring extends ForwardingMonitoring {
+    AttachmentMonitoring() {
+      super(system);
+    }
+
+    @Override
+    public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+        throws StorageException {
+      var result = system.monitoring().diagnose(advisors);
+      var inventory = withAttachments(result.inventory());
+      var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
+      var problems = new ArrayList<>(result.problems());
+      try {
+        new AttachmentHealthCheck(attachments)
+            .problems(it -> uuids.contains(it.volumeUuid()) && isOfThisSystem(it)).stream()
+                .filter(problem -> !isShownBy(inventory, problem))
+                .forEach(problems::add);
+      } catch (IOException e) {
+        throw StorageException.withContext("check the attached volumes", e);
+      }
+      return new HealthCheckResult(inventory, problems, result.exemptions());
+    }
+
+    /// Adds the kernel's counters for attached volumes whose system counts no I/O. Those of a
+    /// volume that is its own device are read by the agent, on any host.
+    @Override
+    public IoSample ioCounters(Inventory seen) throws StorageException {
+      var own = system.monitoring().ioCounters(seen);
+      var counted = own.sources().stream().map(IoSource::uuid).collect(Collectors.toSet());
+      var sources = new ArrayList<IoSource>();
+      var uncounted =
+          seen.volumes().stream()
+              .map(Volume::uuid)
+              .filter(uuid -> !counted.contains(uuid))
+              .collect(Collectors.toSet());
+
+      try {
+        for (var status :
+            attached(it -> uncounted.contains(it.volumeUuid()) && !it.source().isDevice())
+                .values()) {
+          KernelIoCounterReader.SYSTEM
+              .read(status.device())
+              .ifPresent(
+                  io -> sources.add(IoSource.ofVolume(status.attachment().volumeUuid(), io)));
+        }
+      } catch (IOException e) {
+        throw StorageException.from("read the I/O counters of attached volumes", e);
+      }
+      return own.plus(IoSample.of(sources));
+    }
   }
 }

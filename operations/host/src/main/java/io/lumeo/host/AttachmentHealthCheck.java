@@ -4,6 +4,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.SwapAreas;
 import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.host.share.ShareManager;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -43,6 +44,7 @@ public record AttachmentHealthCheck(AttachmentController attachments) {
       ioProblem(status, waiting.get(status)).ifPresent(problems::add);
       recordProblem(status).ifPresent(problems::add);
       problems.addAll(swapProblems(status, swap));
+      shareProblem(status).ifPresent(problems::add);
     }
     if (DEVICES.services.isDaemonStuck()) {
       problems.add(
@@ -167,6 +169,23 @@ public record AttachmentHealthCheck(AttachmentController attachments) {
               "its record is unreadable: " + e.getMessage(),
               release(status, "Release the volume, and then mount it again: {command}")));
     }
+  }
+
+  private static Optional<Problem> shareProblem(AttachmentStatus status) throws IOException {
+    var share = ShareManager.SYSTEM.find(status.attachment().id()).orElse(null);
+    return share == null
+        ? Optional.empty()
+        : share.problems().stream()
+            .map(it -> it.describe(share.share().name()))
+            .reduce((first, second) -> first + "; " + second)
+            .map(detail ->
+                Problem.of(
+                        ProblemCode.SHARE_FAILED,
+                        "",
+                        detail,
+                        Remedy.manual("Remove the cause. The host daemon tries again every 30 s."))
+                    .withSubject(
+                        status.attachment().displayName(), status.attachment().volumeUuid()));
   }
 
   private static List<Problem> swapProblems(AttachmentStatus status, SwapAreas swap)

@@ -1,9 +1,11 @@
 package io.lumeo.host;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.host.share.MountRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,7 +32,10 @@ final class AttachmentHelperProtocol {
 
   /// @param mount only for [Operation#MOUNT], which has no ID
   record Request(
-      Operation operation, String id, long sizeBytes, @OmitIfNull @Nullable MountRequest mount) {
+      Operation operation,
+      String id,
+      long sizeBytes,
+      @JsonInclude(NON_NULL) @Nullable MountRequest mount) {
     Request(Operation operation, String id, long sizeBytes) {
       this(operation, id, sizeBytes, null);
     }
@@ -40,7 +45,7 @@ final class AttachmentHelperProtocol {
   record Reply(
       List<AttachmentStatus> attachments,
       @Nullable String error,
-      @OmitIfNull @Nullable Boolean isUnsupported) {
+      @JsonInclude(NON_NULL) @Nullable Boolean isUnsupported) {
     static final Reply DONE = new Reply(List.of(), null, null);
   }
 

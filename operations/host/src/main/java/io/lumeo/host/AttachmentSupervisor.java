@@ -76,6 +76,7 @@ final class AttachmentSupervisor implements Closeable {
   private final Map<Attachment, CheckState> states = new ConcurrentHashMap<>();
   private final Map<Attachment, CheckState> unreleasedStates = new ConcurrentHashMap<>();
   private KernelDevices.@Nullable LinkMonitor links;
+  private boolean hasUpgradedRecords;
 
   AttachmentSupervisor(DeviceAttacher devices, AttachmentController controller, Executor executor) {
     this.devices = devices;
@@ -85,7 +86,10 @@ final class AttachmentSupervisor implements Closeable {
 
   /// Starts the checks that are due, and returns whether there is anything to supervise.
   boolean tick() throws IOException {
-
+    if (!hasUpgradedRecords) {
+      devices.upgradeRecords();
+      hasUpgradedRecords = true;
+    }
     track(states, devices.records(devices::isSupervisedHere));
     track(unreleasedStates, devices.unreleased());
     var byBackend = states.isEmpty() ? Map.<String, Path>of() : devices.kernel.byBackend();

@@ -1,7 +1,6 @@
 package io.lumeo.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.stream.Collectors.joining;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.BoundedProbes;
@@ -187,7 +186,7 @@ public final class DeviceAttacher {
   /// The selected attachments, including those whose device is gone or whose record is unreadable.
   List<Attachment> records(Predicate<Attachment> selected) throws IOException {
     return files(AttachmentRecordFile.SUFFIX).stream()
-        .flatMap(file -> read(file).stream())
+        .flatMap(file -> read(root.resolve(recordName(file))).stream())
         .filter(selected)
         .toList();
   }
@@ -241,29 +240,24 @@ public final class DeviceAttacher {
     }
   }
 
-  /// Checks that this release can serve all attachments from a directory. It changes nothing, so
-  /// the previous release can still be started after a refusal.
-  ///
-  /// @throws StorageException.Unsupported if release 0.2.0 has made one
-  public void requireServable(Path directory) throws IOException {
-    var old = devicesOf(records(it -> it.isUnreadable() && it.isFrom(directory))).keySet();
-    if (!old.isEmpty()) {
-      throw new StorageException.Unsupported(
-          ("Lumeo 0.2.0 has mounted %s from %s, and this release cannot serve such mounts; start"
-                  + " the previous release again, unmount them, and then upgrade")
-              .formatted(
-                  old.stream().map(it -> "'" + it.displayName() + "'").collect(joining(", ")),
-                  directory));
+  /// Rewrites the records of an earlier format. A failure is logged, since they stay readable.
+  void upgradeRecords() throws IOException {
+    for (var attachment : records(it -> !it.isUnreadable())) {
+      try {
+        new AttachmentRecordFile(directory(attachment.id())).upgrade();
+      } catch (IOException e) {
+        LOG.log(
+            Level.WARNING,
+            "cannot convert the record of {0}: {1}",
+            attachment.displayName(),
+            e.getMessage());
+      }
     }
   }
 
   /// Fails with the reason if an attachment's record is unreadable.
   void requireReadable(Attachment attachment) throws IOException {
-    if (AttachmentRecordFile.read(recordFile(directory(attachment.id())), Attachment.class)
-        .filter(it -> it.source().isOfRelease020())
-        .isPresent()) {
-      throw new StorageException.Unsupported("it was written by Lumeo 0.2.0");
-    }
+    var _ = new AttachmentRecordFile(directory(attachment.id())).read(Attachment.class);
   }
 
   /// The device of an attachment. Needs no privileges.
@@ -465,7 +459,7 @@ public final class DeviceAttacher {
       throw new StorageException.Busy(
           "%s is still mounted or in use; stop the programs that use it".formatted(device));
     }
-    var attachment = read(recordFile(directory));
+    var attachment = read(directory);
     if (attachment.isPresent()) {
       stack(attachment.get()).removeDevices();
     }
@@ -537,7 +531,7 @@ public final class DeviceAttacher {
   /// server. Cached writes are lost. Takes no lock, because the holder of one may be waiting for
   /// that I/O.
   void abort(String id) throws IOException {
-    var attachment = read(recordFile(directory(id)));
+    var attachment = read(directory(id));
     if (attachment.isPresent()) {
       stack(attachment.get()).abort();
     }
@@ -547,7 +541,7 @@ public final class DeviceAttacher {
   void abortIfCurrent(Attachment attachment) throws IOException {
     var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
-      if (read(recordFile(directory)).filter(attachment::equals).isPresent()) {
+      if (read(directory).filter(attachment::equals).isPresent()) {
         stack(attachment).abort();
       }
     }
@@ -618,24 +612,13 @@ public final class DeviceAttacher {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     Files.writeString(directory.resolve(NAMESPACE), services.namespace());
-    new AttachmentRecordFile(directory).create(attachment, needsLegacyRecord(attachment));
+    upgradeRecords(); // no daemon runs for logical volumes
+    new AttachmentRecordFile(directory).create(attachment);
     services.acquire(attachment, recordFile(directory));
   }
 
-  /// Whether a process of release 0.3.0 may be running, which would then fail to list any
-  /// attachment. Plug-ins and agents are known only by their records, so a host keeps that format
-  /// until it has no attachments.
-  private boolean needsLegacyRecord(Attachment attachment) throws IOException {
-    for (var other : records(it -> !it.isUnreadable())) {
-      if (new AttachmentRecordFile(directory(other.id())).isLegacy()) {
-        return true;
-      }
-    }
-    return services.runsPreviousRelease(attachment);
-  }
-
   private Optional<Path> deviceOf(Path directory) throws IOException {
-    var attachment = read(recordFile(directory));
+    var attachment = read(directory);
     return attachment.isPresent()
         ? deviceOf(attachment.get(), kernel.byBackend())
         : Optional.empty();
@@ -667,17 +650,16 @@ public final class DeviceAttacher {
   }
 
   private static Attachment record(Path directory) throws IOException {
-    return read(recordFile(directory))
-        .orElseThrow(() -> new NoSuchFileException(directory.toString()));
+    return read(directory).orElseThrow(() -> new NoSuchFileException(directory.toString()));
   }
 
-  private static Optional<Attachment> read(Path file) {
+  private static Optional<Attachment> read(Path directory) {
+    var file = new AttachmentRecordFile(directory);
     try {
-      return AttachmentRecordFile.read(file, Attachment.class)
-          .map(it -> it.source().isOfRelease020() ? it.unsupported(recordName(file)) : it);
+      return file.read(Attachment.class);
     } catch (IOException _) {
       // The daemon and the doctor report the reason.
-      return Optional.of(Attachment.unreadable(recordName(file), file));
+      return Optional.of(Attachment.unreadable(recordName(file.path()), file.path()));
     }
   }
 

@@ -115,7 +115,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     }
   }
 
-  /// Release 0.4.0 has put its loop devices on the proxy itself.
+  /// For a loop device from before an upgrade, which lies on the proxy itself.
   private void growFuseExport(long sizeBytes) throws IOException {
     proxy().resize(attachment, sizeBytes);
     host.await(() -> Files.size(bridge().file()) >= sizeBytes); // FUSE caches it for a second
@@ -291,7 +291,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   }
 
   /// Returns whether the server has closed the connection. [KernelDevices#disconnect] cannot do
-  /// that for it if 0.3.0 has connected, or from another PID namespace.
+  /// that for it from another PID namespace, or if the connection's server was not recorded.
   private boolean closeAtServer() {
     try {
       var _ = host.services.request(attachment, NbdControlRequest.Operation.DISCONNECT);

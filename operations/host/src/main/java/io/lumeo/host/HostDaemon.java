@@ -95,16 +95,11 @@ public final class HostDaemon {
       return true;
     }
 
-    /// Whether a daemon is in charge and does not work. One of 0.3.0 has no heartbeat.
+    /// Whether a daemon is in charge and does not work.
     boolean isStuck(Instant now) throws IOException {
       return Files.exists(heartbeat)
           && LockFile.isHeld(lock)
           && isOlder(heartbeat, HEARTBEAT_TIMEOUT, now);
-    }
-
-    /// Whether a daemon of 0.3.0 is in charge.
-    boolean hasDaemonWithoutHeartbeat() throws IOException {
-      return Files.exists(lock) && Files.notExists(heartbeat) && LockFile.isHeld(lock);
     }
 
     /// The clock may have been set back.

@@ -48,7 +48,4 @@ interface HostServices {
   /// Whether the daemon in the caller's namespaces has stopped working without exiting. False if
   /// the caller is not root.
   boolean isDaemonStuck() throws IOException;
-
-  /// Whether the daemon, or the server of the attachment's pool, is of release 0.3.0.
-  boolean runsPreviousRelease(Attachment attachment) throws IOException;
 }

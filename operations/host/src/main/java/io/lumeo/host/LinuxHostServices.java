@@ -1,7 +1,6 @@
 package io.lumeo.host;
 
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.host.bridge.BridgeProcess;
 import io.lumeo.host.bridge.LoopBridge;
@@ -23,8 +22,6 @@ final class LinuxHostServices implements HostServices {
 
   /// Limits the attempts with a daemon that fails. Less than an idle daemon runs.
   private static final Duration START_INTERVAL = Duration.ofSeconds(5);
-
-  private static final int MAX_SERVER_FILE_BYTES = 1 << 16;
 
   private final ExternalToolRunner tools = new ExternalToolRunner();
   private long nextStartNanos = System.nanoTime(); // guarded by this
@@ -95,23 +92,6 @@ final class LinuxHostServices implements HostServices {
   public boolean isDaemonStuck() throws IOException {
     return TrustedDirectory.callerIsRoot()
         && HostDaemon.DaemonFiles.in(HostDaemon.DIRECTORY, namespace()).isStuck(Instant.now());
-  }
-
-  @Override
-  public boolean runsPreviousRelease(Attachment attachment) throws IOException {
-    var directory = attachment.directory();
-    return HostDaemon.DaemonFiles.in(HostDaemon.DIRECTORY, namespace()).hasDaemonWithoutHeartbeat()
-        || (directory != null && serverVersion(Path.of(directory)).startsWith("0.3."));
-  }
-
-  /// Empty if no server has announced itself there.
-  private static String serverVersion(Path directory) {
-    try (var trusted = TrustedDirectory.open(directory)) {
-      var server = Json.read(trusted.read(StorageDirectories.SERVER_FILE, MAX_SERVER_FILE_BYTES));
-      return Json.at(server, "version") instanceof String version ? version : "";
-    } catch (IOException _) {
-      return ""; // as for a gateway, or after a power failure
-    }
   }
 
   /// A service is restarted if it is killed, but runs in the namespaces of process 1. Its name is

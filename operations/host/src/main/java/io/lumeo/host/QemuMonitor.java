@@ -3,6 +3,8 @@ package io.lumeo.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BoundedCall;
+import io.lumeo.common.ProgramRequirement;
 import io.lumeo.common.json.Json;
 import java.io.BufferedReader;
 import java.io.Closeable;
@@ -17,10 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /// A client of the QEMU Machine Protocol (QMP). Not thread-safe.
@@ -48,6 +46,14 @@ final class QemuMonitor implements Closeable {
     } catch (IOException e) {
       monitor.close();
       throw e;
+    }
+  }
+
+  /// @param version a text that contains QEMU's version
+  static void requireSupported(String version) throws StorageException.Unsupported {
+    var objection = ProgramRequirement.QEMU.objection(version);
+    if (objection.isPresent()) {
+      throw new StorageException.Unsupported(objection.get());
     }
   }
 
@@ -122,6 +128,10 @@ final class QemuMonitor implements Closeable {
       throw new EOFException("QEMU exited during " + command);
     }
     var message = Json.readOutput("QEMU", line);
+    if (Json.at(message, "QMP", "version", "qemu") instanceof Map<?, ?> version) {
+      requireSupported(
+          "%s.%s.%s".formatted(version.get("major"), version.get("minor"), version.get("micro")));
+    }
     if ("JOB_STATUS_CHANGE".equals(Json.at(message, "event"))
         && "concluded".equals(Json.at(message, "data", "status"))) {
       isJobConcluded = true;
@@ -132,21 +142,20 @@ final class QemuMonitor implements Closeable {
   /// A Unix socket has no timeouts, but interrupting its reader closes it.
   private static void within(Duration timeout, String failure, Exchange exchange)
       throws IOException {
-    var task =
-        new FutureTask<>(() -> {
-          exchange.run();
-          return true;
-        });
-    Thread.ofPlatform().daemon().start(task);
-    try {
-      task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new StorageException.Unavailable(failure, e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for QEMU");
-    } finally {
-      task.cancel(true);
+    var call =
+        BoundedCall.start(
+            "qemu monitor",
+            () -> {
+              exchange.run();
+              return true;
+            });
+    switch (call.awaitOrCancel(timeout)) {
+      case BoundedCall.Returned<?> _ -> {}
+      case BoundedCall.Threw<?>(var cause) ->
+          throw new StorageException.Unavailable(failure, cause);
+      case BoundedCall.Overdue<?> _ -> throw new StorageException.Unavailable(failure);
+      case BoundedCall.Interrupted<?> _ ->
+          throw new InterruptedIOException("interrupted while waiting for QEMU");
     }
   }
 }

@@ -173,6 +173,9 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
       try {
         QemuMonitor.probe(monitor(), MONITOR_TIMEOUT);
         return;
+      } catch (StorageException.Unsupported tooOld) {
+        kill();
+        throw tooOld;
       } catch (StorageException.Unavailable e) {
         kill();
         if (attempt == MAX_LAUNCHES) {
@@ -203,6 +206,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
 
     var result = tools.run(PACKAGE, command);
     if (result.exitCode() != 0) {
+      QemuMonitor.requireSupported(tools.run(PACKAGE, List.of(PROGRAM, "--version")).output());
       // QEMU repeats the failing option before the reason.
       var reason = result.output().replaceAll("(?m)^.*\\}: ", "").replace('\n', ' ');
       throw new StorageException.Unavailable(
@@ -210,7 +214,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
     }
   }
 
-  /// Whether release 0.4.0 has started it with a FUSE export. That sends a punched hole as a trim,
+  /// Whether it has a FUSE export from before an upgrade. That sends a punched hole as a trim,
   /// which must then zero.
   private boolean exportsFile() {
     var bridge = new BridgeProcess(directory, tools);

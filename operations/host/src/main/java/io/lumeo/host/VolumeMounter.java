@@ -2,6 +2,7 @@ package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.BoundedCall;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
@@ -13,7 +14,6 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.FileSystemInfo;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -23,10 +23,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -313,23 +309,13 @@ public final class VolumeMounter {
   /// Runs `work` on another thread, and returns false if it `hangs` before it ends.
   private static boolean finishesUnless(Callable<Boolean> work, DeviceAttacher.Condition hangs)
       throws IOException {
-    var task = new FutureTask<>(work);
-    Thread.ofPlatform().daemon().start(task);
-    while (true) {
-      try {
-        var _ = task.get(1, TimeUnit.SECONDS);
-        return true;
-      } catch (TimeoutException _) {
-        if (hangs.holds() && !task.isDone()) {
-          return false;
-        }
-      } catch (ExecutionException e) {
-        throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
-      } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted");
+    var call = BoundedCall.start("unmount", work);
+    while (call.await(Duration.ofSeconds(1)).result().isEmpty()) {
+      if (hangs.holds() && !call.isDone()) {
+        return false;
       }
     }
+    return true;
   }
 
   /// The daemon removes the rest when the last user of the device is gone.

@@ -20,7 +20,7 @@ interface VolumeProxy {
 
   boolean isRunning() throws IOException;
 
-  /// Makes the FUSE export of a proxy that release 0.4.0 has started show a new size.
+  /// Makes the FUSE export of a proxy from before an upgrade show a new size.
   void resize(Attachment attachment, long sizeBytes) throws IOException;
 
   /// Replaces the connection by one to the attachment's source, without failing a request.

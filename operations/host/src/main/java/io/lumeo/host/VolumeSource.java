@@ -137,11 +137,6 @@ public record VolumeSource(
     return claim != null;
   }
 
-  /// Only that release opened NBD exports by a generation, which no server supports any more.
-  boolean isOfRelease020() {
-    return generation != null && !isDevice();
-  }
-
   /// Its export for a client that needs no QEMU, if it is a volume of a local pool or gateway.
   ///
   /// @param isCompanion whether the connection's first write must not fence that of the device

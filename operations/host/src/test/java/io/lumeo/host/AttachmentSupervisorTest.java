@@ -45,7 +45,6 @@ class AttachmentSupervisorTest {
       for (int step = 0; step < 10; step++) {
         host.stepsUntilFault = random.nextInt(16);
         host.faultKills = random.nextBoolean();
-        host.runsPreviousRelease = random.nextInt(4) == 0;
         host.isReachable = random.nextInt(6) > 0;
         act(random, VOLUMES.get(random.nextInt(VOLUMES.size())));
       }
@@ -157,77 +156,64 @@ class AttachmentSupervisorTest {
     assertThat(host.attacher.hasLostProxy(attachment)).isEqualTo(!isLocal);
   }
 
-  /// The files are those that release 0.3.0 writes for a direct mount.
   @Test
-  void mountOfThePreviousReleaseIsServedAndKeepsItsFormat() throws IOException {
+  void daemonConvertsAndServesAMountWithFlagFiles() throws IOException {
+    var recorded = mountWithFlagFiles();
+
+    host.restartServer();
+    tickFor(Duration.ofSeconds(5));
+
+    assertThat(host.find("a").orElseThrow().isConnected).isTrue();
+    assertThat(host.proxies).isEmpty();
+    assertThat(recordOf("a")).hasContent(recorded);
+  }
+
+  @Test
+  void hostThatAlwaysHasAMountLeavesTheOldFormat() throws IOException {
+    var recorded = mountWithFlagFiles();
+
+    host.mount("b");
+
+    assertThat(recordOf("a")).hasContent(recorded);
+    assertThat(recordOf("b")).content().contains("\"direct\":true");
+    assertThat(host.attacher.directory("b").toFile().list()).containsOnly("namespace");
+  }
+
+  /// Leaves the files that release 0.3.0 writes for a direct mount, and returns the current record.
+  private String mountWithFlagFiles() throws IOException {
     host.isLocal = true;
-    host.runsPreviousRelease = true;
     host.mount("a");
-    host.runsPreviousRelease = false;
-    var claim = host.holders.iterator().next();
-    var recorded =
+    var current = Files.readString(recordOf("a"));
+    Files.writeString(
+        recordOf("a"),
         """
         {"id":"a","name":"a","snapshot":null,"directory":null,"owner":null,"purpose":"mount",\
         "source":{"address":"nbd+unix:///a?socket=/nbd.sock","readOnly":false,"generation":null,\
         "claim":"%s","remote":null}}\
         """
-            .formatted(claim);
-    assertThat(recordOf("a")).hasContent(recorded);
-    assertThat(filesOf("a")).containsOnly("namespace", "direct", "watched");
-
-    host.restartServer();
-    tickFor(Duration.ofSeconds(5));
-    assertThat(host.find("a").orElseThrow().isConnected).isTrue();
-    assertThat(host.proxies).isEmpty();
-
-    host.attacher.abort("a");
-    assertThat(recordOf("a")).hasContent(recorded);
-    assertThat(filesOf("a")).contains("aborted");
+            .formatted(host.holders.iterator().next()));
+    Files.createFile(host.attacher.directory("a").resolve("direct"));
+    Files.createFile(host.attacher.directory("a").resolve("watched"));
+    return current;
   }
 
   @Test
-  void hostKeepsThePreviousFormatUntilItHasNoAttachments() throws IOException {
-    host.isLocal = true;
-    host.runsPreviousRelease = true;
+  void exportThatWasOpenedByItsGenerationIsNotReconnected() throws IOException {
     host.mount("a");
-    host.runsPreviousRelease = false;
-    host.mount("b");
-    assertThat(filesOf("b")).contains("direct");
-
-    VOLUMES.forEach(host::unmount);
-    supervisor.tick();
-    host.mount("c");
-    assertThat(filesOf("c")).containsOnly("namespace");
-    assertThat(recordOf("c")).content().contains("\"direct\":true");
-  }
-
-  private List<String> filesOf(String id) {
-    return List.of(host.attacher.directory(id).toFile().list());
-  }
-
-  @Test
-  void mountOfRelease020RefusesTheUpgradeUntilItIsUnmounted() throws IOException {
-    host.mount("a");
-    host.attacher.requireServable(directory);
     Files.writeString(
         recordOf("a"),
         """
-        {"id":"a","name":"db","snapshot":null,"directory":"%s","owner":"root","purpose":"mount",
-         "source":{"address":"nbd+unix:///reconnect%%2Fa?socket=/s","readOnly":false,
+        {"id":"a","name":"db","snapshot":null,"directory":"/pool","owner":"root","purpose":"mount",
+         "source":{"address":"nbd+unix:///reconnect%2Fa?socket=/s","readOnly":false,
                    "generation":3,"claim":"7","remote":null}}
-        """
-            .formatted(directory));
+        """);
 
-    host.attacher.requireServable(directory.resolve("other"));
-    assertThatThrownBy(() -> host.attacher.requireServable(directory))
-        .hasMessageContainingAll("Lumeo 0.2.0", "'db'", "unmount");
     host.killProxy(host.attacher.directory("a"));
     tickFor(Duration.ofSeconds(5));
-    assertThat(host.proxies).as("it is not reconnected under another name").isEmpty();
-    assertThat(supervisor.faults()).anyMatch(it -> it.detail().contains("0.2.0"));
+    assertThat(host.proxies).isEmpty();
+    assertThat(supervisor.faults()).anyMatch(it -> it.detail().contains("no server offers"));
 
     host.unmount("a");
-    host.attacher.requireServable(directory);
     supervisor.tick();
     assertThat(host.attacher.root()).isEmptyDirectory();
   }

@@ -36,21 +36,6 @@ class HostDaemonTest {
   }
 
   @Test
-  void daemonOfThePreviousReleaseIsKnownByItsMissingHeartbeat() throws Exception {
-    var files = HostDaemon.DaemonFiles.in(directory, "own");
-    assertThat(files.hasDaemonWithoutHeartbeat()).isFalse();
-    try (var _ = LockFile.acquire(files.lock())) {
-      assertThat(files.hasDaemonWithoutHeartbeat()).isTrue();
-    }
-
-    daemon(_ -> true).runOnDemand();
-
-    try (var _ = LockFile.acquire(files.lock())) {
-      assertThat(files.hasDaemonWithoutHeartbeat()).isFalse();
-    }
-  }
-
-  @Test
   void helperReplacesTheOnlyDaemonOnDemandAndHandsBack() throws Exception {
     host.mount("a");
     var isRunning = new CountDownLatch(1);

@@ -64,7 +64,6 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   boolean hasNbd = true;
   boolean isLocal;
   boolean isEncrypted;
-  boolean runsPreviousRelease;
   boolean isReachable = true;
   boolean isGranted = true;
   boolean canFreeze = true;
@@ -390,11 +389,6 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public void startDaemon() {
     daemonStarts++;
-  }
-
-  @Override
-  public boolean runsPreviousRelease(Attachment attachment) {
-    return runsPreviousRelease;
   }
 
   @Override

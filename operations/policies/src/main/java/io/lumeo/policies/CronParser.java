@@ -1,8 +1,10 @@
 package io.lumeo.policies;
 
 import java.time.Month;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /// Parses a cron expression, stopping at the first error.
 final class CronParser {
@@ -17,6 +19,8 @@ final class CronParser {
               "@yearly", "0 0 1 1 *",
               "@annually", "0 0 1 1 *"));
 
+  private static final Pattern TIME_OF_DAY = Pattern.compile("([01]?\\d|2[0-3]):([0-5]\\d)");
+
   private final String expression;
   private final String text;
   private final String id;
@@ -30,13 +34,28 @@ final class CronParser {
 
   /// @param id the seed for `H`
   static CronSchedule parse(String expression, String id) {
-    return new CronParser(expression, expression, id).schedule();
+    return new CronParser(expression, toCron(expression), id).schedule();
+  }
+
+  /// See [CronSchedule#toCron].
+  static String toCron(String schedule) {
+    var word = schedule.strip().toLowerCase(Locale.ROOT);
+    var time = TIME_OF_DAY.matcher(word);
+    if (time.matches()) {
+      return "%d %d * * *"
+          .formatted(Integer.parseInt(time.group(2)), Integer.parseInt(time.group(1)));
+    }
+    return NICKNAMES.containsKey("@" + word) ? "@" + word : schedule;
   }
 
   private CronSchedule schedule() {
     skipSpaces();
     if (peek() == '@') {
       return nickname();
+    }
+    if (text.strip().matches("\\S*(:|[a-z])\\S*")) {
+      throw syntaxError(
+          at, "write a time such as 02:30, a word such as daily, or five cron fields");
     }
     var minutes = field(CronField.MINUTE);
     var hours = field(CronField.HOUR);

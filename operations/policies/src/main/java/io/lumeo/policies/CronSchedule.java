@@ -219,4 +219,9 @@ public final class CronSchedule {
   public String toString() {
     return expression;
   }
+
+  /// Writes `daily` or `02:30` as cron does; returns any other text unchanged.
+  public static String toCron(String schedule) {
+    return CronParser.toCron(schedule);
+  }
 }

@@ -168,4 +168,14 @@ class CronSyntaxTest {
         .isNotEqualTo("H 1 * * *")
         .hasToString("H 1 * * *");
   }
+
+  @ParameterizedTest
+  @CsvSource({"daily, @daily", "Hourly, @hourly", "02:30, 30 2 * * *", "7:05, 5 7 * * *"})
+  void aPlainWordOrATimeOfDayIsASchedule(String typed, String cron) {
+    var after = Instant.parse("2027-01-10T12:10:00Z");
+
+    assertThat(CronSchedule.toCron(typed)).isEqualTo(cron);
+    assertThat(CronSchedule.parse(typed).next(after, ZoneOffset.UTC))
+        .isEqualTo(CronSchedule.parse(cron).next(after, ZoneOffset.UTC));
+  }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.policies.RetentionPolicy.Pick;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,10 +42,11 @@ class RetentionHistoryTest {
   }
 
   @Test
+  @Slow
   void matchesModelForTenYearsInEveryZone() {
     var zones = new ArrayList<>(DistinctTimeZones.distinct());
     Collections.shuffle(zones, new Random(0));
-    for (var zone : zones.subList(0, TestRepetitions.of(1, zones.size() / 8, zones.size()))) {
+    for (var zone : zones.subList(0, TestRepetitions.of(zones.size() / 8, zones.size()))) {
       var policy = RetentionPolicy.defaults("nightly").withZone(zone);
       var history = new History(policy);
       var nightly = CronSchedule.parse("30 2 * * *");

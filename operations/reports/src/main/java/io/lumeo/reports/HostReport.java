@@ -8,6 +8,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolSpace;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeSpace;
+import io.lumeo.storage.naming.VolumeTags;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Comparator;
@@ -102,7 +103,10 @@ public record HostReport(
     var fileSystem = volume.fileSystem();
     var hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
     return new VolumeReport(
-        place.orElse("") + volume.name(),
+        place.orElse("")
+            + VolumeTags.trashedNameIn(volume.tags())
+                .map(name -> name + " (in the trash)")
+                .orElse(volume.name()),
         volume.kind(),
         volume.sizeBytes(),
         VolumeSpace.of(volume),

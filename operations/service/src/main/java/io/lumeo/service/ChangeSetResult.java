@@ -1,6 +1,6 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.change.ChangeResult;
+import io.lumeo.changes.ChangeResult;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanView;

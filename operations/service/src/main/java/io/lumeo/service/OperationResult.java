@@ -1,8 +1,8 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.problem.Message;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.plan.Plan;

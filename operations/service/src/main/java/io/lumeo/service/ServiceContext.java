@@ -2,10 +2,10 @@ package io.lumeo.service;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeAuthor;
+import io.lumeo.changes.ChangeService;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;

@@ -2,8 +2,8 @@ package io.lumeo.service;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ChangeRecorder;
-import io.lumeo.agent.change.ChangeService;
+import io.lumeo.changes.ChangeRecorder;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.storage.Inventory;
 import java.io.IOException;
 

@@ -39,6 +39,11 @@ public interface SystemObserver {
     return List.of();
   }
 
+  /// The problems of the programs with which this host attaches the volumes of a system.
+  default List<Problem> programProblems() throws IOException {
+    return List.of();
+  }
+
   /// The failed and stuck components of the server on this host that serves or manages a system. A
   /// server's own API has a separate route for them.
   ///

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -37,6 +38,12 @@ class CodingRulesTest {
                 .map(JavaClass::getSimpleName))
         .isNotEmpty()
         .doesNotHaveDuplicates();
+  }
+
+  /// Reflection returns methods in no fixed order, so the help would differ from run to run.
+  @Test
+  void optionsAreNotDeclaredByMethods() {
+    check(noMethods().should().beAnnotatedWith("picocli.CommandLine$Option"));
   }
 
   @Test
@@ -88,7 +95,11 @@ class CodingRulesTest {
             .that(resideInAnyPackage(ENGINE))
             .should()
             .onlyDependOnClassesThat()
-            .resideInAnyPackage("java..", "io.lumeo..", "org.jspecify.annotations"));
+            .resideInAnyPackage(
+                "java..",
+                "io.lumeo..",
+                "org.jspecify.annotations",
+                "com.fasterxml.jackson.annotation"));
   }
 
   @Test
@@ -111,10 +122,16 @@ class CodingRulesTest {
             .callMethod(Thread.class, "ofVirtual"));
   }
 
-  /// Databind's startup alone exceeds a command's time budget; use `JsonRecordMapper`.
+  /// A second mapper would have other names and be less strict; use `JsonRecordMapper`.
   @Test
   void thereIsOneMapper() {
-    check(noClasses().should().dependOnClassesThat().resideInAPackage("tools.jackson.databind.."));
+    check(
+        noClasses()
+            .that()
+            .resideOutsideOfPackage("io.lumeo.common.json")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("tools.jackson.databind.."));
   }
 
   @Test

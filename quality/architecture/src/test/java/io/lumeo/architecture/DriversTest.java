@@ -3,9 +3,11 @@ package io.lumeo.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import io.lumeo.testing.Slow;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Verifies that code above the drivers depends on capabilities and cannot determine the kind of a
@@ -44,7 +46,7 @@ class DriversTest {
         .allMatch(name ->
             name.matches(
                 withNestedClasses(
-                    "(storage|pools|cluster)\\..*|.*\\.(PoolNbdExports|PoolMetricsExporter|RecoveryManifest|CliPoolCommandFormatter)")));
+                    "(storage|pools|cluster)\\..*|.*\\.(PoolNbdExports|PoolMetricsExporter|RecoveryManifest(V1)?|CliPoolCommandFormatter)")));
   }
 
   /// Other code reads the properties in a pool's traits.
@@ -110,6 +112,24 @@ class DriversTest {
             "VolumeTags.incompleteCopy",
             "VolumeTags.checkForNewVolume",
             "VolumeTags.checkNotReserved");
+  }
+
+  /// A decorator then overrides only the capability that it changes.
+  @Test
+  void eachCapabilityIsAnObjectOfItsOwn() {
+    var roles =
+        Stream.of(
+                "StorageSystem",
+                "SystemMonitoring",
+                "SpaceAccounting",
+                "VolumeDataAccess",
+                "ScrubAccess",
+                "PlanRecovery")
+            .map(name -> ProductionCode.classes().get("io.lumeo.storage." + name));
+
+    assertThat(roles.flatMap(role -> role.getAllSubclasses().stream()).map(JavaClass::getName))
+        .contains("io.lumeo.lvm.LvmStorageSystem", "io.lumeo.lvm.LvmMonitoring")
+        .doesNotHaveDuplicates();
   }
 
   /// Both are regular expressions for class names without `io.lumeo.`.

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /// and their refusals consist of such messages.
 class MessageTranslationsTest {
   private static final Path CATALOG =
-      ProductionCode.ROOT.resolve("app/console/src/main/web/messages/templates-zh.json");
+      ProductionCode.ROOT.resolve("app/console/src/main/web/messages/server-zh.json");
   private static final Pattern PLANNER =
       Pattern.compile("(drivers|storage/model)/.*(Planner|PlanBuilder|ChangeValidator)\\.java");
   private static final Pattern REFUSAL =
@@ -72,7 +72,7 @@ class MessageTranslationsTest {
   }
 
   private static Map<?, ?> catalog() throws IOException {
-    return (Map<?, ?>) Json.read(Files.readAllBytes(CATALOG));
+    return (Map<?, ?>) Json.at(Json.read(Files.readAllBytes(CATALOG)), "templates");
   }
 
   /// The arguments that a template uses, counted from 1.

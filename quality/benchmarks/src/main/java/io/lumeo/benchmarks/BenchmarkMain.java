@@ -18,6 +18,7 @@ import io.lumeo.benchmarks.mounted.MountedVolumeBenchmark;
 import io.lumeo.benchmarks.overload.OverloadBenchmark;
 import io.lumeo.benchmarks.report.BenchmarkReport;
 import io.lumeo.benchmarks.report.BenchmarkRun;
+import io.lumeo.benchmarks.report.ReadmeSummary;
 import io.lumeo.benchmarks.s3.FileClientBenchmark;
 import io.lumeo.benchmarks.s3.S3Benchmark;
 import io.lumeo.benchmarks.s3.S3GatewayBenchmark;
@@ -106,6 +107,7 @@ public final class BenchmarkMain {
     for (var name : names) {
       if (name.equals("page")) {
         report.render();
+        new ReadmeSummary(root).render();
       } else {
         measure(name);
       }
@@ -125,6 +127,7 @@ public final class BenchmarkMain {
               LocalDate.now(ZoneOffset.UTC),
               MachineDescription.text(),
               results));
+      new ReadmeSummary(root).render();
     }
   }
 

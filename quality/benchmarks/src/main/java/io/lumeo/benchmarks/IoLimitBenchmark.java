@@ -76,7 +76,6 @@ final class IoLimitBenchmark {
 
   private static void limit(LumeoUpTarget pool, long iops, long mibPerSecond)
       throws IOException, InterruptedException {
-    pool.lumeo(
-        "volume", "set", "data", "--max-iops=" + iops, "--max-bandwidth=" + mibPerSecond + "M");
+    pool.lumeo("volume", "set", "data", "max-iops=" + iops, "max-bandwidth=" + mibPerSecond + "M");
   }
 }

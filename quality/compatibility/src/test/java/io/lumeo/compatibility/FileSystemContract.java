@@ -69,7 +69,7 @@ public record FileSystemContract(
           Map.entry(
               "grow automatically",
               """
-              lumeo grow set "$v" --step 320M --maximum 640M
+              lumeo volume set "$v" --auto-extend --auto-extend-step 320M --auto-extend-max 640M
               fallocate -l "$(($(df --output=avail -BM mnt | tr -dc 0-9) - 8))M" mnt/filler
               lumeo auto-extend run
               grown() { [ "$(size mnt)" -gt 550 ]; }
@@ -139,7 +139,7 @@ public record FileSystemContract(
           Map.entry(
               "limit a volume's share of the pool",
               """
-              lumeo volume set "${p}w" --quota 500M
+              lumeo volume set "${p}w" quota=500M
               """));
 
   public void run() throws IOException {

@@ -2,11 +2,11 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.HostConnector;
 import io.lumeo.service.environment.ProcessEnvironment;

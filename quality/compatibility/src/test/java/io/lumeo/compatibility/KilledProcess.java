@@ -119,7 +119,7 @@ public final class KilledProcess {
     if (arguments[1].equals("inspect")) {
       var all =
           new SnapshotInspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);
-      system.inspect(all, ProgressMonitor.none());
+      system.data().inspect(all, ProgressMonitor.none());
       return;
     }
     var change =

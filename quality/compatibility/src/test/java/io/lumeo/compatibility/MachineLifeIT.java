@@ -97,6 +97,7 @@ class MachineLifeIT {
   @Test
   void nothingIsLostFromInstallationToRemoval() throws IOException {
     install();
+    unitsCanLoadKernelModules();
     startDatabaseOnPersistentMount();
     var writtenAt = writeUnsyncedFile();
     installPoolAsService();
@@ -130,6 +131,22 @@ class MachineLifeIT {
         systemctl enable --now lumeo-server
         """);
     assertThat(shell("ps -o user= " + mainProcess("lumeo-server"))).isEqualTo("lumeo");
+  }
+
+  /// LVM runs `modprobe` for the first snapshot after a boot, within the unit's restrictions.
+  private void unitsCanLoadKernelModules() {
+    shell(
+        """
+        probe() {
+          test ! -e /sys/module/$2
+          sed -E "s,^ExecStart=.*,ExecStart=/sbin/modprobe $2,; s,^Type=.*,Type=oneshot,; /^(Restart|Watchdog|.*Directory|After|Wants)/d" \\
+            /usr/lib/systemd/system/lumeo-$1.service >/run/systemd/system/probe-$1.service
+          systemctl start probe-$1
+          test -e /sys/module/$2
+        }
+        probe agent dm_snapshot
+        probe helper dm_zero
+        """);
   }
 
   private void startDatabaseOnPersistentMount() {

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ceph")
 @Tag("copies")
 @Tag("agent")
+@Tag("changes")
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class MigrationIT {
   private static final int MIB = 1 << 20;

@@ -407,7 +407,8 @@ class PackagesIT {
       server.await(() -> Files.exists(root.resolve("data/server.json")));
       assertThat(lumeo.run("volume", "list", "--dir", "/data").expectSuccess().stdout())
           .contains("vol0");
-      assertThat(lumeo.with("LC_ALL", "C").run("volume", "list", "--dir", "/data/合同").stderr())
+      assertThat(
+              lumeo.with("LC_ALL", "C.UTF-8").run("volume", "list", "--dir", "/data/合同").stderr())
           .contains("/data/合同");
     }
   }

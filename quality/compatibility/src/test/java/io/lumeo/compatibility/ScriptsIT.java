@@ -384,17 +384,37 @@ class ScriptsIT {
     assertThat(run(script, javaHome(), "check", "--change", "nowhere").expectExit(1).stderr())
         .contains("'nowhere' is not a commit");
     assertThat(run(script, javaHome(), "check", "--quick").expectExit(1).stderr())
-        .contains("check takes --change [BASE], --nightly [PART] or nothing");
+        .contains("check takes --rest, --change [BASE], --nightly [PART] or nothing");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"spotless:check", "suites", "integration", "jacoco:report"})
+  @ValueSource(strings = {"spotless:check", "suites", "integration"})
   void aCheckFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
     var script = devInARepository();
     program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
         .containsPattern(
-            "check: FAILED at: (formatting|build, unit tests|integration tests, .*|line coverage)\n$");
+            "check: FAILED at: (formatting|build, unit tests|integration tests, .*)\n$");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"suites,coverage", "integration,coverage", "jacoco:report"})
+  void coverageFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
+    var script = devInARepository();
+    program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
+    assertThat(run(script, javaHome(), "coverage").expectExit(1).stdout())
+        .contains("coverage: FAILED at: ");
+  }
+
+  @Test
+  void theRestOfTheCheckSelectsOnlyAmongUnitTests() throws IOException {
+    var output = run(devInARepository(), javaHome(), "check", "--rest").expectSuccess().stdout();
+
+    assertThat(output.lines().filter(line -> line.contains("-Drest=true -Dgroups=slow | seeded")))
+        .singleElement()
+        .asString()
+        .contains("--activate-profiles suites");
+    assertThat(output).contains("--activate-profiles integration");
   }
 
   @Test

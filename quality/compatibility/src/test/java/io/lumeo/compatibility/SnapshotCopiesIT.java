@@ -92,6 +92,7 @@ class SnapshotCopiesIT {
       assertThat(
               guest
                   .system
+                  .data()
                   .inspect(
                       new SnapshotInspectionRequest(
                           second.volume(), true, List.of("/more"), Map.of(), List.of(), null),
@@ -125,7 +126,7 @@ class SnapshotCopiesIT {
       }
 
       for (var name : List.of("one", "copy-one")) {
-        assertThat(guest.system.wasWritten(guest.uuid(name))).as(name).isFalse();
+        assertThat(guest.system.data().wasWritten(guest.uuid(name))).as(name).isFalse();
         guest.shell(
             """
             lvchange -prw vg/%1$s; lvchange -ay -K vg/%1$s
@@ -133,10 +134,10 @@ class SnapshotCopiesIT {
             lvchange -an vg/%1$s; lvchange -pr vg/%1$s
             """,
             name);
-        assertThat(guest.system.wasWritten(guest.uuid(name))).as(name).isTrue();
+        assertThat(guest.system.data().wasWritten(guest.uuid(name))).as(name).isTrue();
       }
-      assertThat(guest.system.wasWritten(guest.uuid("two"))).isFalse();
-      assertThat(guest.system.wasWritten(guest.uuid("copy-two"))).isFalse();
+      assertThat(guest.system.data().wasWritten(guest.uuid("two"))).isFalse();
+      assertThat(guest.system.data().wasWritten(guest.uuid("copy-two"))).isFalse();
       assertThat(guest.output("dmsetup ls")).doesNotContain("vg-backup");
 
       // A merge changes the mark after it, even if it has to wait for the volume.
@@ -168,7 +169,7 @@ class SnapshotCopiesIT {
       copier.copy(
           new SnapshotCopyRequest(guest.uuid("one"), pool, "base", none(), "b"),
           ProgressMonitor.none());
-      assertThatThrownBy(() -> guest.system.delta(guest.uuid("base"), null, 0, 1))
+      assertThatThrownBy(() -> guest.system.data().delta(guest.uuid("base"), null, 0, 1))
           .hasMessageContaining("vg/backup is inactive");
       assertThat(guest.output("dmsetup ls")).doesNotContain("vg-backup");
       guest.shell("lvchange -ay -K vg/base; mkdir /run/base; mount -o ro /dev/vg/base /run/base");
@@ -207,11 +208,11 @@ class SnapshotCopiesIT {
       var inspection =
           new SnapshotInspectionRequest(
               first.volume(), true, List.of("/lost+found"), Map.of(), List.of(), null);
-      assertThat(guest.system.inspect(inspection, ProgressMonitor.none()).verdict())
+      assertThat(guest.system.data().inspect(inspection, ProgressMonitor.none()).verdict())
           .isEqualTo(SnapshotInspectionReport.Verdict.PASSED);
       assertThat(guest.output("losetup --all")).hasLineCount(1);
-      assertThat(guest.system.unmodifiedExtents(guest.uuid("one")))
-          .isEqualTo(guest.system.delta(guest.uuid("one"), null).written());
+      assertThat(guest.system.data().unmodifiedExtents(guest.uuid("one")))
+          .isEqualTo(guest.system.data().delta(guest.uuid("one"), null).written());
 
       // The copy owns this block, so the write changes no mapping.
       far.write(

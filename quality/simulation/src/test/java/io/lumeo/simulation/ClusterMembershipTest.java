@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -18,7 +19,9 @@ import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +73,72 @@ class ClusterMembershipTest {
         .asString()
         .contains("end-maintenance datanode-1");
     it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.IN_SERVICE));
+    assertThat(it.status().problems()).isEmpty();
+  }
+
+  /// Whatever is admitted and called safe is stopped at once, and writes must go on.
+  @SeededTest(seeds = 4, nightly = 100)
+  void allNodesThatAreSafeToStopCanBeStoppedTogether(Random random) throws IOException {
+    int count = 3 + random.nextInt(3);
+    var it =
+        new ClusterScenario(
+            random, Shape.SMALL.withNodes(3, count, 1), 2, thin(2 + random.nextInt(2)));
+    var nodes = new ArrayList<>(it.cluster.names(PeerIdentity.Role.DATANODE));
+    Collections.shuffle(nodes, random);
+    var admitted = new ArrayList<String>();
+    for (var node : nodes) {
+      try {
+        it.cluster.call(new ClusterAdminRequest.SetMode(node, NodeMode.MAINTENANCE));
+        admitted.add(node);
+      } catch (ClusterException refused) {
+        assertThat(refused).hasMessageContaining("too few replicas remain");
+      }
+    }
+    assertThat(admitted).isNotEmpty().hasSizeLessThan(count);
+    for (var node : admitted) {
+      assertThat(it.status(node).safeToStop()).as(node).isTrue();
+    }
+
+    admitted.forEach(it.cluster::kill);
+
+    it.assertFilled(it.volume, 1);
+    it.cluster.await(it.startWrite(0, 2));
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void aDecommissionThatCannotFinishIsRefused(Random random) throws IOException {
+    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 2, thin(3));
+
+    assertRefused(
+        () ->
+            it.cluster.call(new ClusterAdminRequest.SetMode(it.holder(), NodeMode.DECOMMISSIONING)),
+        Code.REFUSED,
+        "needs 3 datanodes, and 2 would remain");
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aDeadGatewayOutlivesTheLeaderUntilItIsRemoved(Random random) throws IOException {
+    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(2));
+    it.cluster.run(seconds(10));
+    it.cluster.kill("gateway-2");
+    it.cluster.run(seconds(10));
+    var leader = Objects.requireNonNull(it.status().masters().leader());
+
+    it.cluster.kill(leader);
+    it.cluster.run(seconds(10));
+    it.cluster.start(leader);
+    it.cluster.run(seconds(10));
+
+    assertThat(it.status().gateways())
+        .map(each -> each.node() + " " + each.up())
+        .containsExactly("gateway-1 true", "gateway-2 false");
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .singleElement()
+        .asString()
+        .contains("gateway-2");
+    it.cluster.call(new ClusterAdminRequest.RemoveNode("gateway-2"));
+    it.cluster.run(seconds(10));
     assertThat(it.status().problems()).isEmpty();
   }
 
@@ -199,6 +268,9 @@ class ClusterMembershipTest {
   void aDecommissionReportsItsBlockerAndFinishesOnceItIsFixed(Random random) throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 4, thick(3));
     it.cluster.create("unwritten", 2, thick(3));
+    join(it, "datanode-4");
+    it.cluster.kill("datanode-4");
+    it.awaitDown("datanode-4");
     it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(10));
 

@@ -3,14 +3,16 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -25,6 +27,7 @@ class ClusterModelTest {
 
   @ParameterizedTest(name = "{1} seeds from {0}")
   @MethodSource("seeds")
+  @Slow
   void invariantsHoldAndTheClusterRecovers(long first, int count) throws IOException {
     int answered = 0;
     int destroyed = 0;
@@ -40,16 +43,16 @@ class ClusterModelTest {
     }
   }
 
-  @Test
-  void aSeedAlwaysGivesTheSameHistory() throws IOException {
-    for (long seed = 1; seed <= TestRepetitions.of(1, 3, 3); seed++) {
-      var once = new SimulationTrace(true);
-      var again = new SimulationTrace(true);
-      var _ = VolumeSimulation.run(seed, once);
-      var _ = VolumeSimulation.run(seed, again);
+  @SeededTest(seeds = 3)
+  void aSeedAlwaysGivesTheSameHistory(Random random) throws IOException {
+    long seed = random.nextLong(1, SEEDS_AT_ONCE);
+    var once = new SimulationTrace(true);
+    var again = new SimulationTrace(true);
 
-      assertThat(again.lines()).isEqualTo(once.lines()).hasSizeGreaterThan(100);
-    }
+    var _ = VolumeSimulation.run(seed, once);
+    var _ = VolumeSimulation.run(seed, again);
+
+    assertThat(again.lines()).isEqualTo(once.lines()).hasSizeGreaterThan(100);
   }
 
   static Stream<Arguments> seeds() {
@@ -58,7 +61,7 @@ class ClusterModelTest {
       return Stream.of(Arguments.of(one, 1));
     }
     var wanted = Integer.getInteger("seeds");
-    int count = wanted != null ? wanted : TestRepetitions.of(1, 600, 20_000);
+    int count = wanted != null ? wanted : TestRepetitions.of(600, 20_000);
     long first = wanted != null ? new SplittableRandom().nextLong(1L << 40) : 1;
     return IntStream.iterate(0, done -> done < count, done -> done + SEEDS_AT_ONCE)
         .mapToObj(done -> Arguments.of(first + done, Math.min(SEEDS_AT_ONCE, count - done)));

@@ -284,6 +284,10 @@ class ErasureCodingTest {
     }
     it.cluster.observe((_, _, state) -> assertThat(state.invariantViolations()).isEmpty());
 
+    it.cluster.start("datanode-6");
+    it.cluster.run(seconds(2));
+    it.cluster.kill("datanode-6");
+    it.cluster.runUntil("it is down", () -> it.cluster.state().downNodes().contains("datanode-6"));
     it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(3));
     assertThat(it.status().healing().waiting())

@@ -69,7 +69,7 @@ class FilesTest {
       return;
     }
     var endings = new ArrayList<FileSimulation.Outcome>();
-    int count = Integer.getInteger("seeds", TestRepetitions.of(1, 12, 600));
+    int count = Integer.getInteger("seeds", TestRepetitions.of(12, 600));
     for (long seed = 1; seed <= count; seed++) {
       try {
         endings.add(new FileSimulation(seed, new SimulationTrace(false)).run());

@@ -27,7 +27,7 @@ class MigrationModelTest {
       }
       return;
     }
-    int count = Integer.getInteger("seeds", TestRepetitions.of(10, 200, 5000));
+    int count = Integer.getInteger("seeds", TestRepetitions.of(200, 5000));
     long answered = 0;
     long handovers = 0;
     for (long seed = 1; seed <= count; seed++) {

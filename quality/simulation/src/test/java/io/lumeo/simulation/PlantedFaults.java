@@ -14,7 +14,7 @@ final class PlantedFaults {
               new Edit(
                   "datanode/ReplicaWriteSession",
                   "return replica.flush();",
-                  "return FutureCombinators.done();")),
+                  "return ClusterFutures.done();")),
           fault(
               "durability",
               "a write-through is acknowledged like a plain write",
@@ -54,7 +54,7 @@ final class PlantedFaults {
           fault(
               "leased reads",
               "a read is served without a valid lease",
-              new Edit("gateway/VolumeReader", "lease.confirm()", "GatewayContext.done()")),
+              new Edit("gateway/VolumeReader", "lease.confirm()", "ClusterFutures.done()")),
           fault(
               "leased reads",
               "a deposed leader renews leases",
@@ -123,8 +123,8 @@ final class PlantedFaults {
               "a read does not wait for a write that overlaps it",
               new Edit(
                   "gateway/ExtentWriter",
-                  "change == null ? GatewayContext.done() : change.resolved",
-                  "GatewayContext.done()")),
+                  "change == null ? ClusterFutures.done() : change.resolved",
+                  "ClusterFutures.done()")),
           fault(
               "overlapping writes",
               "a replica applies a batch out of order",
@@ -154,7 +154,7 @@ final class PlantedFaults {
               new Edit(
                   "datanode/ResyncRound",
                   "return change(single, () -> punch(single));",
-                  "return FutureCombinators.done();")),
+                  "return ClusterFutures.done();")),
           fault(
               "resync",
               "a replica becomes current although the extent changed during its resync",
@@ -190,7 +190,7 @@ final class PlantedFaults {
               new Edit(
                   "datanode/ReplicaMover",
                   "return disk.flush() .thenApply(done -> { table.put(replica, disk, header);",
-                  "return FutureCombinators.done().thenApply(done -> { table.put(replica, disk, header);")),
+                  "return ClusterFutures.done().thenApply(done -> { table.put(replica, disk, header);")),
           fault(
               "snapshots",
               "a snapshot is taken while extents are open",

@@ -7,6 +7,7 @@ import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.simulation.SimulatedCluster.Shape;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -37,9 +38,10 @@ class RevertedDatanodeModelTest {
 
   @ParameterizedTest
   @EnumSource
+  @Slow
   void noReadIsStaleAndTheReplicaIsRepaired(Others others) {
     var one = Long.getLong("seed");
-    int count = Integer.getInteger("seeds", TestRepetitions.of(2, 60, 2000));
+    int count = Integer.getInteger("seeds", TestRepetitions.of(60, 2000));
     (one == null ? LongStream.rangeClosed(1, count) : LongStream.of(one))
         .forEach(seed -> {
           try {

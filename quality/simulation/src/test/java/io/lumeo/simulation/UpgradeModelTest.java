@@ -2,6 +2,7 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
 class UpgradeModelTest {
   @Test
+  @Slow
   void volumeGuaranteesHoldWithMixedVersions() throws IOException {
     var one = Long.getLong("seed");
     if (one != null) {
@@ -25,7 +27,7 @@ class UpgradeModelTest {
       }
       return;
     }
-    int count = Integer.getInteger("seeds", TestRepetitions.of(3, 30, 3000));
+    int count = Integer.getInteger("seeds", TestRepetitions.of(30, 3000));
     long answered = 0;
     long mixedRequests = 0;
     for (long seed = 1; seed <= count; seed++) {

@@ -60,14 +60,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread-safe.
-public final class InMemoryStorageSystem
-    implements StorageSystem,
-        SystemMonitoring,
-        SpaceAccounting,
-        VolumeDataAccess,
-        ScrubAccess,
-        PlanRecovery {
-
+public final class InMemoryStorageSystem implements StorageSystem {
   /// The faults that can be injected into a call.
   public enum InjectedFault {
     /// The call fails without effect.
@@ -118,8 +111,6 @@ public final class InMemoryStorageSystem
     this.clock = clock;
     this.store = new InMemoryStorageState(name);
   }
-
-  // --- setup
 
   /// Adds a volume group with one device.
   public synchronized InMemoryStorageSystem group(String group, long sizeBytes) {
@@ -213,8 +204,6 @@ public final class InMemoryStorageSystem
         .findFirst()
         .orElseThrow();
   }
-
-  // --- external activity
 
   /// Simulates writing new files, which fills the file system, the pool and any classic snapshot
   /// stores.
@@ -357,8 +346,6 @@ public final class InMemoryStorageSystem
         : mishaps.get(random.nextInt(mishaps.size()));
   }
 
-  // --- the system
-
   @Override
   public String name() {
     return name;
@@ -366,33 +353,27 @@ public final class InMemoryStorageSystem
 
   @Override
   public SystemMonitoring monitoring() {
-    return this;
+    return new Monitoring();
   }
 
   @Override
   public SpaceAccounting space() {
-    return this;
+    return new Space();
   }
 
   @Override
   public VolumeDataAccess data() {
-    return this;
+    return new Data();
   }
 
   @Override
   public ScrubAccess scrub() {
-    return this;
+    return new Scrub();
   }
 
   @Override
   public PlanRecovery recovery() {
-    return this;
-  }
-
-  @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageException {
-    return new HealthCheckResult(inventory(), List.of());
+    return new Recovery();
   }
 
   @Override
@@ -418,49 +399,6 @@ public final class InMemoryStorageSystem
     return new StorageException.Unavailable(name + " does not answer");
   }
 
-  @Override
-  public synchronized List<UsageSample> usage() throws StorageException {
-    failToRead();
-    var samples = new ArrayList<UsageSample>();
-    for (var pool : store.pools.values()) {
-      var shown = store.shown(pool);
-      samples.add(new UsageSample(pool.uuid, shown.data(), shown.metadata(), shown.health()));
-    }
-    for (var volume : store.volumes.values()) {
-      var shown = store.shown(volume);
-      samples.add(new UsageSample(volume.uuid, shown.data(), null, shown.health()));
-    }
-    return samples;
-  }
-
-  @Override
-  public synchronized SnapshotDelta delta(String snapshot, @Nullable String base)
-      throws StorageException {
-    failToRead();
-    var wanted = known(snapshot);
-    if (wanted.kind != Volume.Kind.THIN_SNAPSHOT) {
-      throw new StorageException.Unsupported(
-          "cannot list the changes of %s: it is not a thin snapshot".formatted(wanted.name));
-    }
-    return wanted.blocks.since(base == null ? new InMemoryVolumeBlocks() : known(base).blocks);
-  }
-
-  @Override
-  public synchronized List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
-    failToRead();
-    return known(snapshot).blocks.inherited();
-  }
-
-  @Override
-  public synchronized boolean wasWritten(String snapshot) throws StorageException {
-    var content = known(snapshot);
-    return VolumeTags.copySourceIn(content.tags).isEmpty()
-        && !content
-            .blocks
-            .inherited()
-            .equals(content.blocks.since(new InMemoryVolumeBlocks()).written());
-  }
-
   /// Damages the block at a byte offset of a volume without a write.
   public synchronized void corrupt(String volume, long offset) throws StorageException {
     known(volume).blocks.corrupt(offset);
@@ -476,49 +414,6 @@ public final class InMemoryStorageSystem
     store.volumes.values().forEach(any -> any.blocks.replace(offset, present, content));
   }
 
-  @Override
-  public synchronized void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageException {
-    failToRead();
-    long bytes = InMemoryVolumeBlocks.BLOCK_BYTES;
-    known(volume)
-        .blocks
-        .contents()
-        .forEach((block, content) -> {
-          if (block * bytes < range.end() && range.offset() < (block + 1) * bytes) {
-            int position =
-                dataBlocks.computeIfAbsent(
-                    List.of(block, Math.abs(content)), _ -> dataBlocks.size());
-            visitor.accept(new MappedRange(block * bytes, bytes, position * bytes, 0L));
-          }
-        });
-  }
-
-  @Override
-  public synchronized List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-      throws StorageException {
-    failToRead();
-    var checksums = new ArrayList<String>();
-    for (var unit : DataChecksums.units(ranges, unitBytes)) {
-      var digest = Sha256.newDigest();
-      for (var part : DataChecksums.units(List.of(unit), InMemoryVolumeBlocks.BLOCK_BYTES)) {
-        digest.update(known(volume).blocks.read(part.offset()).limit((int) part.lengthBytes()));
-      }
-      checksums.add(HexFormat.of().formatHex(digest.digest()));
-    }
-    return checksums;
-  }
-
-  @Override
-  public synchronized boolean repair(String volume, DataRepair repair) throws StorageException {
-    var sectors = DataChecksums.ofSectors(known(volume).blocks.read(repair.offset()).array());
-    boolean isDamaged = DataChecksums.fingerprint(sectors).equals(repair.damaged());
-    if (isDamaged) {
-      replaceShared(volume, repair.offset(), ByteBuffer.wrap(repair.data()).getLong());
-    }
-    return isDamaged;
-  }
-
   /// Discards whole blocks of a volume.
   public synchronized void discard(String volume, VolumeRange range) throws StorageException {
     known(volume).blocks.empty(range);
@@ -530,17 +425,6 @@ public final class InMemoryStorageSystem
       throw new StorageException.NotFound("there is no volume " + uuid);
     }
     return volume;
-  }
-
-  @Override
-  public synchronized VolumeRangeChannel open(
-      String volume, List<VolumeRange> parts, boolean writable) throws StorageException {
-    failToRead();
-    var content = known(volume);
-    if (writable && content.kind != Volume.Kind.THIN) {
-      throw new StorageException.Refused("%s is whole, and not written to".formatted(content.name));
-    }
-    return new InMemoryVolumeIo(content.blocks, parts, this::failToRead);
   }
 
   private InMemoryPlanner plans() {
@@ -655,106 +539,241 @@ public final class InMemoryStorageSystem
     unfinished.put(plan.id(), new UnfinishedPlan(plan, clock.instant(), stepsDone));
   }
 
-  @Override
-  public synchronized List<UnfinishedPlan> unfinishedPlans() throws StorageException {
-    failToRead();
-    return List.copyOf(unfinished.values());
-  }
-
-  @Override
-  public synchronized PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
-      throws StorageException {
-    failToRead();
-    var known = unfinished.remove(plan.plan().id());
-    if (known == null || known.stepsDone() == 0) {
-      return outcome(plan.plan(), PlanOutcome.Result.UNDONE);
+  private final class Monitoring implements SystemMonitoring {
+    @Override
+    public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+        throws StorageException {
+      return new HealthCheckResult(inventory(), List.of());
     }
-    if (known.stepsDone() < plan.plan().steps().size()) {
-      var rest = plans().draft(plan.plan().change());
-      if (!rest.effects().isEmpty()) {
-        done(plan.plan(), rest);
+
+    @Override
+    public List<UsageSample> usage() throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        var samples = new ArrayList<UsageSample>();
+        for (var pool : store.pools.values()) {
+          var shown = store.shown(pool);
+          samples.add(new UsageSample(pool.uuid, shown.data(), shown.metadata(), shown.health()));
+        }
+        for (var volume : store.volumes.values()) {
+          var shown = store.shown(volume);
+          samples.add(new UsageSample(volume.uuid, shown.data(), null, shown.health()));
+        }
+        return samples;
       }
     }
-    return outcome(plan.plan(), PlanOutcome.Result.DONE);
   }
 
-  @Override
-  public synchronized SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
-    failToRead();
-    if (progress.isCancelled()) {
-      throw new StorageException.Cancelled("the inspection was stopped");
+  private final class Space implements SpaceAccounting {
+    /// Returns the used bytes of each volume. Volumes share no blocks here, so all their space is
+    /// exclusive.
+    @Override
+    public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
+        throws StorageException {
+      var bytes = new HashMap<String, Long>();
+      for (var volume : inventory().volumes()) {
+        if (volumes.contains(volume.uuid())) {
+          var data = volume.data();
+          bytes.put(volume.uuid(), data == null ? volume.sizeBytes() : data.usedBytes());
+        }
+      }
+      return bytes;
     }
-    inspections.add(request);
-    var snapshot = store.volumes.get(request.snapshot());
-    if (snapshot == null) {
-      throw new StorageException.NotFound("there is no snapshot " + request.snapshot());
-    }
-    if (snapshot.tooSlow) {
-      throw new StorageException.TimedOut("the inspection took too long");
-    }
-    if (!snapshot.verifiable || snapshot.raw) {
-      var verdict = SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
-      var check =
-          snapshot.raw
-              ? SnapshotInspectionReport.CheckOutcome.withoutSignature("look", verdict)
-              : new SnapshotInspectionReport.CheckOutcome("look", verdict, "it holds ntfs");
-      return new SnapshotInspectionReport(List.of(check), List.of());
-    }
-    var checks = new ArrayList<SnapshotInspectionReport.CheckOutcome>();
-    if (request.checkFileSystem()) {
-      checks.add(
-          new SnapshotInspectionReport.CheckOutcome(
-              "check the file system",
-              snapshot.readable && !snapshot.isInvalid(),
-              snapshot.readable ? "nothing is wrong" : "its superblock is gone"));
-    }
-    request
-        .sentinels()
-        .forEach(path ->
-            checks.add(
-                new SnapshotInspectionReport.CheckOutcome(
-                    "find " + path, snapshot.readable, "looked for")));
-    request
-        .checksums()
-        .forEach((path, total) ->
-            checks.add(
-                new SnapshotInspectionReport.CheckOutcome(
-                    "checksum of " + path, snapshot.readable, total)));
-    var copied = new ArrayList<String>();
-    for (var path : request.copyOut()) {
-      checks.add(
-          new SnapshotInspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));
-      if (snapshot.readable && request.downloadTo() != null) {
-        copied.add(download(path, request.downloadTo()));
-      } else if (snapshot.readable) {
-        copied.add(request.copyTo() + "/" + path.substring(path.lastIndexOf('/') + 1));
+  }
+
+  private final class Data implements VolumeDataAccess {
+    @Override
+    public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        var wanted = known(snapshot);
+        if (wanted.kind != Volume.Kind.THIN_SNAPSHOT) {
+          throw new StorageException.Unsupported(
+              "cannot list the changes of %s: it is not a thin snapshot".formatted(wanted.name));
+        }
+        return wanted.blocks.since(base == null ? new InMemoryVolumeBlocks() : known(base).blocks);
       }
     }
-    return new SnapshotInspectionReport(checks, copied);
-  }
 
-  /// Every file holds its own path.
-  private static String download(String path, Path target) {
-    try {
-      return Files.writeString(target, path).toString();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /// Returns the used bytes of each volume. Volumes share no blocks here, so all their space is
-  /// exclusive.
-  @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
-      throws StorageException {
-    var bytes = new HashMap<String, Long>();
-    for (var volume : inventory().volumes()) {
-      if (volumes.contains(volume.uuid())) {
-        var data = volume.data();
-        bytes.put(volume.uuid(), data == null ? volume.sizeBytes() : data.usedBytes());
+    @Override
+    public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        return known(snapshot).blocks.inherited();
       }
     }
-    return bytes;
+
+    @Override
+    public boolean wasWritten(String snapshot) throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        var content = known(snapshot);
+        return VolumeTags.copySourceIn(content.tags).isEmpty()
+            && !content
+                .blocks
+                .inherited()
+                .equals(content.blocks.since(new InMemoryVolumeBlocks()).written());
+      }
+    }
+
+    @Override
+    public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+        throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        var content = known(volume);
+        if (writable && content.kind != Volume.Kind.THIN) {
+          throw new StorageException.Refused(
+              "%s is whole, and not written to".formatted(content.name));
+        }
+        return new InMemoryVolumeIo(content.blocks, parts, InMemoryStorageSystem.this::failToRead);
+      }
+    }
+
+    @Override
+    public SnapshotInspectionReport inspect(
+        SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        if (progress.isCancelled()) {
+          throw new StorageException.Cancelled("the inspection was stopped");
+        }
+        inspections.add(request);
+        var snapshot = store.volumes.get(request.snapshot());
+        if (snapshot == null) {
+          throw new StorageException.NotFound("there is no snapshot " + request.snapshot());
+        }
+        if (snapshot.tooSlow) {
+          throw new StorageException.TimedOut("the inspection took too long");
+        }
+        if (!snapshot.verifiable || snapshot.raw) {
+          var verdict = SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
+          var check =
+              snapshot.raw
+                  ? SnapshotInspectionReport.CheckOutcome.withoutSignature("look", verdict)
+                  : new SnapshotInspectionReport.CheckOutcome("look", verdict, "it holds ntfs");
+          return new SnapshotInspectionReport(List.of(check), List.of());
+        }
+        var checks = new ArrayList<SnapshotInspectionReport.CheckOutcome>();
+        if (request.checkFileSystem()) {
+          checks.add(
+              new SnapshotInspectionReport.CheckOutcome(
+                  "check the file system",
+                  snapshot.readable && !snapshot.isInvalid(),
+                  snapshot.readable ? "nothing is wrong" : "its superblock is gone"));
+        }
+        request
+            .sentinels()
+            .forEach(path ->
+                checks.add(
+                    new SnapshotInspectionReport.CheckOutcome(
+                        "find " + path, snapshot.readable, "looked for")));
+        request
+            .checksums()
+            .forEach((path, total) ->
+                checks.add(
+                    new SnapshotInspectionReport.CheckOutcome(
+                        "checksum of " + path, snapshot.readable, total)));
+        var copied = new ArrayList<String>();
+        for (var path : request.copyOut()) {
+          checks.add(
+              new SnapshotInspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));
+          if (snapshot.readable && request.downloadTo() != null) {
+            copied.add(download(path, request.downloadTo()));
+          } else if (snapshot.readable) {
+            copied.add(request.copyTo() + "/" + path.substring(path.lastIndexOf('/') + 1));
+          }
+        }
+        return new SnapshotInspectionReport(checks, copied);
+      }
+    }
+
+    /// Every file holds its own path.
+    private static String download(String path, Path target) {
+      try {
+        return Files.writeString(target, path).toString();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private final class Scrub implements ScrubAccess {
+    @Override
+    public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+        throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        long bytes = InMemoryVolumeBlocks.BLOCK_BYTES;
+        known(volume)
+            .blocks
+            .contents()
+            .forEach((block, content) -> {
+              if (block * bytes < range.end() && range.offset() < (block + 1) * bytes) {
+                int position =
+                    dataBlocks.computeIfAbsent(
+                        List.of(block, Math.abs(content)), _ -> dataBlocks.size());
+                visitor.accept(new MappedRange(block * bytes, bytes, position * bytes, 0L));
+              }
+            });
+      }
+    }
+
+    @Override
+    public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+        throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        var checksums = new ArrayList<String>();
+        for (var unit : DataChecksums.units(ranges, unitBytes)) {
+          var digest = Sha256.newDigest();
+          for (var part : DataChecksums.units(List.of(unit), InMemoryVolumeBlocks.BLOCK_BYTES)) {
+            digest.update(known(volume).blocks.read(part.offset()).limit((int) part.lengthBytes()));
+          }
+          checksums.add(HexFormat.of().formatHex(digest.digest()));
+        }
+        return checksums;
+      }
+    }
+
+    @Override
+    public boolean repair(String volume, DataRepair repair) throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        var sectors = DataChecksums.ofSectors(known(volume).blocks.read(repair.offset()).array());
+        boolean isDamaged = DataChecksums.fingerprint(sectors).equals(repair.damaged());
+        if (isDamaged) {
+          replaceShared(volume, repair.offset(), ByteBuffer.wrap(repair.data()).getLong());
+        }
+        return isDamaged;
+      }
+    }
+  }
+
+  private final class Recovery implements PlanRecovery {
+    @Override
+    public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        return List.copyOf(unfinished.values());
+      }
+    }
+
+    @Override
+    public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+        throws StorageException {
+      synchronized (InMemoryStorageSystem.this) {
+        failToRead();
+        var known = unfinished.remove(plan.plan().id());
+        if (known == null || known.stepsDone() == 0) {
+          return outcome(plan.plan(), PlanOutcome.Result.UNDONE);
+        }
+        if (known.stepsDone() < plan.plan().steps().size()) {
+          var rest = plans().draft(plan.plan().change());
+          if (!rest.effects().isEmpty()) {
+            done(plan.plan(), rest);
+          }
+        }
+        return outcome(plan.plan(), PlanOutcome.Result.DONE);
+      }
+    }
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.testing;
 
-import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.RecordFactory;
 import java.io.Serializable;
 import java.lang.invoke.SerializedLambda;
 import java.util.HashMap;
@@ -58,7 +58,7 @@ public final class RecordCopy<R extends Record> {
   @SuppressWarnings("unchecked") // an instance of the original's class
   public R build() {
     return (R)
-        JsonRecordMapper.create(
+        RecordFactory.create(
             original.getClass(),
             it ->
                 changes.containsKey(it.getName())

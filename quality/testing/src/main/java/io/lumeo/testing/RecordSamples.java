@@ -6,6 +6,7 @@ import io.lumeo.block.aio.Payload;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
@@ -92,7 +93,7 @@ public final class RecordSamples {
           List.of((Object[]) constants.getEnumConstants());
       case Class<?> record when record.isRecord() -> records(record);
       case Class<?> sealed when sealed.isSealed() ->
-          JsonRecordMapper.subtypes(sealed).stream()
+          JsonTypes.subtypes(sealed).stream()
               .<Object>flatMap(subtype -> values(subtype).stream())
               .toList();
       default -> throw new IllegalArgumentException("there is no sample of " + type);
@@ -140,7 +141,7 @@ public final class RecordSamples {
 
   private List<@Nullable Object> choices(RecordComponent component) {
     var choices = new ArrayList<@Nullable Object>(values(component.getGenericType()));
-    if (JsonRecordMapper.isNullable(component) && component.getType() != Optional.class) {
+    if (JsonTypes.isNullable(component) && component.getType() != Optional.class) {
       choices.add(null);
     }
     return choices;

@@ -4,6 +4,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -14,9 +15,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @TestTemplate
+@Tag("seeded")
 @ExtendWith(SeededTestExtension.class)
 public @interface SeededTest {
-  /// The number of seeds, unless overridden by `-Dseeds`. `./dev test` runs only the first.
+  /// The number of seeds, unless overridden by `-Dseeds`. `./dev test` runs only the first, and
+  /// `./dev check --rest` the others.
   int seeds() default 20;
 
   /// The number of seeds in `./dev check --nightly`, if greater.

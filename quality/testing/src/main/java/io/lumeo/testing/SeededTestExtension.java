@@ -27,10 +27,18 @@ public final class SeededTestExtension implements TestTemplateInvocationContextP
       ExtensionContext context) {
     var method = context.getRequiredTestMethod();
     var counts = method.getAnnotation(SeededTest.class);
-    int count = TestRepetitions.of(1, counts.seeds(), counts.nightly());
+    int count =
+        Boolean.getBoolean("quick") ? 1 : TestRepetitions.of(counts.seeds(), counts.nightly());
+    boolean firstHasRun = Boolean.getBoolean("rest") && !context.getTags().contains("slow");
     String name = method.getDeclaringClass().getName() + "." + method.getName();
     return seeds(name, count, System.getProperty("seed", ""), System.getProperty("seeds", ""))
+        .skip(firstHasRun ? 1 : 0)
         .mapToObj(Run::new);
+  }
+
+  @Override
+  public boolean mayReturnZeroTestTemplateInvocationContexts(ExtensionContext context) {
+    return Boolean.getBoolean("rest");
   }
 
   /// Returns the requested seed, the requested number of seeds, or `count` seeds.

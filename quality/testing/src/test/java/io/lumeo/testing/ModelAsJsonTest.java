@@ -3,7 +3,7 @@ package io.lumeo.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.json.InvalidJsonException;
-import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.UsageSample;
@@ -40,6 +40,6 @@ class ModelAsJsonTest {
   @Test
   void theSamplesCoverEveryChange() {
     assertThat(RecordSamples.of(Change.class).stream().<Class<?>>map(Object::getClass).distinct())
-        .containsExactlyElementsOf(JsonRecordMapper.subtypes(Change.class));
+        .containsExactlyElementsOf(JsonTypes.subtypes(Change.class));
   }
 }

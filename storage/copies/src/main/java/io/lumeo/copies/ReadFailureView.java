@@ -1,9 +1,11 @@
 package io.lumeo.copies;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.ForwardingDataAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -32,28 +34,33 @@ final class ReadFailureView extends ForwardingStorageSystem {
   }
 
   @Override
-  public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
-      throws StorageException {
-    var channel = super.open(volume, ranges, writable);
-    return new ForwardingRangeChannel(channel.sizeBytes()) {
+  public VolumeDataAccess data() {
+    return new ForwardingDataAccess(system) {
       @Override
-      protected <T> T forward(ChannelCall<T> call) throws StorageException {
-        try {
-          return call.apply(channel);
-        } catch (StorageException failure) {
-          hasFailed = true;
-          throw failure;
-        }
-      }
+      public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
+          throws StorageException {
+        var channel = super.open(volume, ranges, writable);
+        return new ForwardingRangeChannel(channel.sizeBytes()) {
+          @Override
+          protected <T> T forward(ChannelCall<T> call) throws StorageException {
+            try {
+              return call.apply(channel);
+            } catch (StorageException failure) {
+              hasFailed = true;
+              throw failure;
+            }
+          }
 
-      @Override
-      public boolean allowsConcurrentReads() {
-        return channel.allowsConcurrentReads();
-      }
+          @Override
+          public boolean allowsConcurrentReads() {
+            return channel.allowsConcurrentReads();
+          }
 
-      @Override
-      public void close() throws StorageException {
-        channel.close();
+          @Override
+          public void close() throws StorageException {
+            channel.close();
+          }
+        };
       }
     };
   }

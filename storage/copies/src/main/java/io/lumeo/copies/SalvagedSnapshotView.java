@@ -1,11 +1,13 @@
 package io.lumeo.copies;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.ForwardingDataAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.PaddedDigest;
@@ -18,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -90,22 +93,35 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
   }
 
   @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
-    return base != null && real(base).equals(real(snapshot))
-        ? new SnapshotDelta(List.of(), List.of())
-        : system.data().delta(real(snapshot), base == null ? null : real(base));
-  }
+  public VolumeDataAccess data() {
+    return new ForwardingDataAccess(system) {
+      @Override
+      public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
+        return base != null && real(base).equals(real(snapshot))
+            ? new SnapshotDelta(List.of(), List.of())
+            : system.data().delta(real(snapshot), base == null ? null : real(base));
+      }
 
-  @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
-    return system.data().unmodifiedExtents(real(snapshot));
-  }
+      @Override
+      public Optional<String> recordedDigest(String volume, List<VolumeRange> ranges)
+          throws StorageException {
+        return volume.equals(salvaged.uuid())
+            ? Optional.empty()
+            : super.recordedDigest(volume, ranges);
+      }
 
-  @Override
-  public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
-      throws StorageException {
-    var channel = system.data().open(real(volume), ranges, writable);
-    return volume.equals(salvaged.uuid()) ? new SalvagingChannel(channel, ranges) : channel;
+      @Override
+      public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
+        return system.data().unmodifiedExtents(real(snapshot));
+      }
+
+      @Override
+      public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
+          throws StorageException {
+        var channel = system.data().open(real(volume), ranges, writable);
+        return volume.equals(salvaged.uuid()) ? new SalvagingChannel(channel, ranges) : channel;
+      }
+    };
   }
 
   private String real(String uuid) {

@@ -1,5 +1,7 @@
 package io.lumeo.copies;
 
+import static io.lumeo.copies.VerificationDepth.WRITES;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.block.StorageException.NotFound;
@@ -294,7 +296,7 @@ public final class SnapshotCopier {
     CopyOperation(SnapshotCopyRequest request, ProgressMonitor progress) {
       this.request = request;
       this.progress = progress;
-      this.verifier = new SnapshotCopyVerifier(source, target, progress);
+      this.verifier = new SnapshotCopyVerifier(source, target, request.depth(), progress);
     }
 
     /// Returns empty if another attempt is needed.
@@ -443,7 +445,7 @@ public final class SnapshotCopier {
     private boolean stillMatches(SnapshotCopyPair pair) throws StorageException {
       return isCopyOf(pair.copy(), pair.snapshot().uuid())
           ? verifier.stillMatches(pair)
-          : new SnapshotCopyVerifier(/* source= */ target, /* target= */ source, progress)
+          : new SnapshotCopyVerifier(/* source= */ target, /* target= */ source, WRITES, progress)
               .stillMatches(
                   new SnapshotCopyPair(/* snapshot= */ pair.copy(), /* copy= */ pair.snapshot()));
     }

@@ -31,7 +31,7 @@ public record SnapshotCopyComparer(
   /// @throws StorageException.Cancelled if `progress` asks to stop
   public List<Result> compare(String origin, String pool, ProgressMonitor progress)
       throws StorageException {
-    var verifier = new SnapshotCopyVerifier(source, target, progress);
+    var verifier = new SnapshotCopyVerifier(source, target, VerificationDepth.DISKS, progress);
     var pairs =
         SnapshotCopyPair.allOf(origin, pool, source.basicInventory(), target.basicInventory())
             .sorted(Comparator.comparing(pair -> SnapshotCopier.takenAt(pair.snapshot())))
@@ -46,7 +46,7 @@ public record SnapshotCopyComparer(
       // Its copy may be the only good one, and one that equals it is not good.
       VolumeDamage.checkIntact(Message.of("compare"), pair.snapshot().name(), pair.snapshot());
       boolean equal =
-          matches(verifier, pair, lastEqual.filter(base -> base.canBeBaseOf(pair.snapshot())));
+          verifier.matches(pair, lastEqual.filter(base -> base.canBeBaseOf(pair.snapshot())));
       if (equal == pair.isDiverged()) {
         applier.applyOrThrow(target, pair.markDiverged(!equal));
       }
@@ -56,20 +56,5 @@ public record SnapshotCopyComparer(
       results.add(new Result(pair, equal));
     }
     return results;
-  }
-
-  /// A pool fails the read of a copy that does not match its checksums, and records the damage.
-  private boolean matches(
-      SnapshotCopyVerifier verifier, SnapshotCopyPair pair, Optional<SnapshotCopyPair> base)
-      throws StorageException {
-    try {
-      return verifier.matches(pair, base);
-    } catch (StorageException.CommandFailed failure) {
-      var copy = target.basicInventory().volume(pair.copy().uuid());
-      if (copy.map(VolumeDamage::rangesOf).orElse(List.of()).isEmpty()) {
-        throw failure;
-      }
-      return false;
-    }
   }
 }

@@ -10,6 +10,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import java.nio.ByteBuffer;
@@ -27,14 +28,24 @@ import java.util.stream.Stream;
 /// A range is skipped only if block mappings show it equal: it is a hole on both sides, or both
 /// sides still share it with a pair that is known to be equal. A copy may be larger than its
 /// source, as some systems round sizes up; the excess must read as zeroes.
-record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, ProgressMonitor progress) {
+record SnapshotCopyVerifier(
+    StorageSystem source, StorageSystem target, VerificationDepth depth, ProgressMonitor progress) {
 
   /// Whether a copy equals its source.
   ///
   /// @param equal a pair of the same volume that is known to be equal; without one, all data is
   ///   read
   boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> equal) throws StorageException {
-    return matches(pair, equal, List.of());
+    try {
+      return matches(pair, equal, List.of());
+    } catch (StorageException.CommandFailed failure) {
+      // A pool fails the read of a copy that does not match its checksums, and records the damage.
+      var copy = target.basicInventory().volume(pair.copy().uuid());
+      if (copy.map(VolumeDamage::rangesOf).orElse(List.of()).isEmpty()) {
+        throw failure;
+      }
+      return false;
+    }
   }
 
   /// @param unmodified further ranges that are known to be equal
@@ -149,7 +160,6 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
     return VolumeRange.totalBytes(ranges) == volume.sizeBytes();
   }
 
-  /// Both volumes are read at the same time.
   private boolean checksumsMatch(
       StorageSystem system, Volume reference, Volume copy, List<VolumeRange> ranges)
       throws StorageException {
@@ -158,20 +168,39 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
     for (var batch : VolumeRange.batches(ranges)) {
       progress.report("verify", done, total);
       checkNotCancelled(copy);
-      try (var expected = system.data().open(reference.uuid(), batch, false);
-          var actual = target.data().open(copy.uuid(), batch, false);
-          var reader =
-              Executors.newThreadPerTaskExecutor(
-                  Thread.ofPlatform().daemon().name("copy-verifier").factory())) {
-        var checksum = reader.submit(expected::digest);
-        if (!Arrays.equals(actual.digest(), await(checksum))) {
-          return false;
-        }
+      if (!recordsMatch(system, reference, copy, batch)
+          && !dataMatches(system, reference, copy, batch)) {
+        return false;
       }
       done += VolumeRange.totalBytes(batch);
       progress.report("verify", done, total);
     }
     return true;
+  }
+
+  private boolean recordsMatch(
+      StorageSystem system, Volume reference, Volume copy, List<VolumeRange> batch)
+      throws StorageException {
+    if (depth == VerificationDepth.DISKS) {
+      return false;
+    }
+    var expected = system.data().recordedDigest(reference.uuid(), batch);
+    return expected.isPresent()
+        && expected.equals(target.data().recordedDigest(copy.uuid(), batch));
+  }
+
+  /// Both volumes are read at the same time.
+  private boolean dataMatches(
+      StorageSystem system, Volume reference, Volume copy, List<VolumeRange> batch)
+      throws StorageException {
+    try (var expected = system.data().open(reference.uuid(), batch, false);
+        var actual = target.data().open(copy.uuid(), batch, false);
+        var reader =
+            Executors.newThreadPerTaskExecutor(
+                Thread.ofPlatform().daemon().name("copy-verifier").factory())) {
+      var checksum = reader.submit(expected::digest);
+      return Arrays.equals(actual.digest(), await(checksum));
+    }
   }
 
   private static byte[] await(Future<byte[]> checksum) throws StorageException {

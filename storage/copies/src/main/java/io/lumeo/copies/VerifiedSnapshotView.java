@@ -4,11 +4,13 @@ import static io.lumeo.storage.content.MappedRange.UNIT_BYTES;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.Message;
+import io.lumeo.storage.ForwardingDataAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.VolumeRange;
@@ -123,14 +125,19 @@ public final class VerifiedSnapshotView extends ForwardingStorageSystem {
   }
 
   @Override
-  public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
-      throws StorageException {
-    if (!volume.equals(snapshot.uuid())) {
-      return super.open(volume, ranges, writable);
-    }
-    openChecksums();
-    checkUnrecorded(ranges);
-    return new VerifyingChannel(super.open(volume, ranges, writable), ranges);
+  public VolumeDataAccess data() {
+    return new ForwardingDataAccess(system) {
+      @Override
+      public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable)
+          throws StorageException {
+        if (!volume.equals(snapshot.uuid())) {
+          return super.open(volume, ranges, writable);
+        }
+        openChecksums();
+        checkUnrecorded(ranges);
+        return new VerifyingChannel(super.open(volume, ranges, writable), ranges);
+      }
+    };
   }
 
   private synchronized void openChecksums() throws StorageException.Cancelled {

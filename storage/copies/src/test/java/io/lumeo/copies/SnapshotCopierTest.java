@@ -9,9 +9,11 @@ import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.OutOfSpace;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.ForwardingDataAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -292,8 +294,13 @@ class SnapshotCopierTest {
     var refusing =
         new ForwardingStorageSystem(there) {
           @Override
-          public SnapshotDelta delta(String snapshot, String base) throws StorageException {
-            throw new Refused("the metadata is nearly full");
+          public VolumeDataAccess data() {
+            return new ForwardingDataAccess(system) {
+              @Override
+              public SnapshotDelta delta(String snapshot, String base) throws StorageException {
+                throw new Refused("the metadata is nearly full");
+              }
+            };
           }
         };
     copier = new SnapshotCopier(here, refusing, SnapshotCopierTest::apply);

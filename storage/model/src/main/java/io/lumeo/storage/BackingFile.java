@@ -1,7 +1,6 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.text.HumanFormat;
-import org.jspecify.annotations.Nullable;
 
 /// A file that stores a pool's data or metadata, and the disk (the host's file system) that it is
 /// on.
@@ -9,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// @param disk identifies the disk on its host; files with the same value share their free space
 /// @param allocatedBytes the disk space that the file occupies; less than its size if it is sparse
 /// @param maximumBytes the size up to which the pool extends the file by itself, or 0
-/// @param copyOnWrite whether Btrfs needs new space for each overwrite; null from an older server
+/// @param copyOnWrite whether Btrfs needs new space for each overwrite
 public record BackingFile(
     String path,
     String disk,
@@ -17,7 +16,7 @@ public record BackingFile(
     long diskFreeBytes,
     long allocatedBytes,
     long maximumBytes,
-    @Nullable Boolean copyOnWrite) {
+    boolean copyOnWrite) {
   /// The space that the file really offers, counting its disk and automatic extension.
   ///
   /// @param file the file's size, and how much of it the pool uses
@@ -46,9 +45,9 @@ public record BackingFile(
         .formatted(path, HumanFormat.bytes(diskFreeBytes));
   }
 
-  /// Whether it is known that overwrites need free space, even if the file is preallocated.
+  /// Whether overwrites need free space, even if the file is preallocated.
   public boolean needsSpaceToOverwrite() {
-    return Boolean.TRUE.equals(copyOnWrite);
+    return copyOnWrite;
   }
 
   /// How full the disk is, 0 to 1. Free space is compared with the file's size if that is smaller

@@ -1,6 +1,8 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -35,7 +37,7 @@ public record Inventory(
     List<Device> devices,
     List<String> warnings,
     boolean isStale,
-    @OmitIfNull @Nullable Map<String, PoolContents> totals)
+    @JsonInclude(NON_NULL) @Nullable Map<String, PoolContents> totals)
     implements InventoryRecordBuilder.With {
   /// An inventory that is complete.
   public Inventory(

@@ -1,10 +1,12 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.json.JsonFields;
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertySchemas.PoolPropertyValues;
 import io.lumeo.storage.property.PropertyValues;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
@@ -48,12 +50,12 @@ public record Pool(
     HealthStatus health,
     Set<StorageCapability> capabilities,
     RaidLayout layout,
-    @JsonFields(PropertyForms.OfPool.class) PropertyValues properties,
+    @JsonSchema(PoolPropertyValues.class) PropertyValues properties,
     @Nullable ReplicatedSpace usable,
     @Nullable BackingFile dataFile,
     @Nullable BackingFile metadataFile,
-    @OmitIfNull @Nullable IoErrors ioErrors,
-    @OmitIfNull @Nullable ChecksumStatus checksums)
+    @JsonInclude(NON_NULL) @Nullable IoErrors ioErrors,
+    @JsonInclude(NON_NULL) @Nullable ChecksumStatus checksums)
     implements PoolRecordBuilder.With {
 
   /// The failed operations on the disks under a pool, since they were last cleared.
@@ -133,11 +135,6 @@ public record Pool(
   /// Like [#dataCapacity], for the metadata; null if the pool has none.
   public @Nullable SpaceUsage metadataCapacity() {
     return metadata == null || metadataFile == null ? metadata : metadataFile.capacity(metadata);
-  }
-
-  /// [#dataCapacity], or null if it only repeats [#data].
-  public @Nullable SpaceUsage dataCapacityIfDifferent() {
-    return usable == null && dataCapacity().equals(data) ? null : dataCapacity();
   }
 
   /// The current data size in bytes of client data.

@@ -9,7 +9,7 @@ import java.util.List;
 /// @param volumeCount excludes the trash, like `snapshotCount`
 /// @param virtualBytes the total size of the volumes and snapshots whose data the pool stores,
 ///   including the trash; two volumes can exceed a `long`
-/// @param provisionedBytes the same without snapshots
+/// @param provisionedBytes the same without snapshots and the trash, which cannot grow
 /// @param mayShareBlocks false if each volume is known to have its blocks to itself
 public record PoolContents(
     long volumeCount,
@@ -31,7 +31,10 @@ public record PoolContents(
         snapshots,
         own.size() - live.size(),
         totalSize(stored),
-        totalSize(stored.stream().filter(one -> !one.isSnapshot()).toList()),
+        totalSize(
+            stored.stream()
+                .filter(one -> !one.isSnapshot() && !VolumeNameResolver.isTrashed(one))
+                .toList()),
         mayShareBlocks(pool, own));
   }
 

@@ -1,10 +1,10 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.json.JsonFields;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.property.Property;
-import io.lumeo.storage.property.PropertyForms;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public record PoolTraits(
     @Nullable SnapshotLimits snapshotLimits,
     SnapshotNamingRules snapshotNames,
     PoolRemedies remedies,
-    @JsonFields(PropertyForms.Supported.class) List<Property<?>> properties,
+    @JsonSetter(contentNulls = Nulls.SKIP) List<Property<?>> properties,
     @Nullable String dataPool,
     SpaceSharing sharing) {
   /// The space that pools share, which a system-wide total must count only once.

@@ -14,8 +14,8 @@ import java.util.Optional;
 /// never the kind of system.
 ///
 /// This interface lists and changes volumes. Everything else is in one interface per capability,
-/// which a driver implements only if it has it: [#monitoring], [#space], [#data], [#scrub] and
-/// [#recovery].
+/// which a driver implements, in a class of its own, only if it has it: [#monitoring], [#space],
+/// [#data], [#scrub] and [#recovery].
 ///
 /// Implementations are thread-safe; changes to one pool are serialized.
 public interface StorageSystem {

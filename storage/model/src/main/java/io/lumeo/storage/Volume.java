@@ -1,15 +1,18 @@
 package io.lumeo.storage;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.common.json.JsonFields;
-import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertySchemas.VolumePropertyValues;
+import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.storage.property.PropertyValues;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -72,14 +75,14 @@ public record Volume(
   @RecordBuilder
   public record Attributes(
       @Nullable String address,
-      @JsonFields(PropertyForms.Listed.class) PropertyValues properties,
+      @JsonSchema(VolumePropertyValues.class) PropertyValues properties,
       @Nullable String externalOrigin,
       @Nullable Long exclusiveBytes,
       @Nullable String dataPool,
       @Nullable Long sequence,
       @Nullable String alias,
-      @OmitIfNull @Nullable List<VolumeDamage> damage,
-      @OmitIfNull @Nullable List<VolumeHolder> holders)
+      @JsonInclude(NON_NULL) @Nullable List<VolumeDamage> damage,
+      @JsonInclude(NON_NULL) @Nullable List<VolumeHolder> holders)
       implements VolumeAttributesRecordBuilder.With {
     public static final Attributes NONE =
         new Attributes(null, PropertyValues.NONE, null, null, null, null, null, null, null);
@@ -137,6 +140,13 @@ public record Volume(
 
   public boolean isSnapshot() {
     return kind == Kind.CLASSIC_SNAPSHOT || kind == Kind.THIN_SNAPSHOT;
+  }
+
+  /// Whether its quota makes writes fail. Damage, the other cause of a warning, is reported first.
+  public boolean isAtQuota() {
+    return health.state() == HealthStatus.State.WARNING
+        && attributes.damage() == null
+        && attributes.properties().get(PropertyTable.QUOTA) > 0;
   }
 
   /// The space that it takes in its pool, including shared blocks.

@@ -10,6 +10,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,18 @@ public interface VolumeDataAccess {
   /// @param snapshot its UUID
   default boolean wasWritten(String snapshot) throws StorageException {
     return false;
+  }
+
+  /// A digest of the checksums against which the system verifies each read of these ranges. If two
+  /// volumes have the same, a read of either returns the same data or fails. It reads no data, so
+  /// it does not see damage below the system.
+  ///
+  /// @param volume its UUID
+  /// @param ranges one of [VolumeRange#batches]
+  /// @return empty unless all of the data has such checksums
+  default Optional<String> recordedDigest(String volume, List<VolumeRange> ranges)
+      throws StorageException {
+    return Optional.empty();
   }
 
   /// The logical sector size of a pool's volumes, in bytes.

@@ -39,8 +39,7 @@ class BackingFileTest {
   void poolsOnOneDiskCountItsFreeSpaceOnce() {
     var first = sparsePoolOn("a");
 
-    assertThat(first.pools().getFirst().dataCapacityIfDifferent())
-        .isEqualTo(new SpaceUsage(130, 100));
+    assertThat(first.pools().getFirst().dataCapacity()).isEqualTo(new SpaceUsage(130, 100));
     assertThat(Inventory.totalSizeBytes(List.of(first, sparsePoolOn("a")))).isEqualTo(230);
     assertThat(Inventory.totalSizeBytes(List.of(first, sparsePoolOn("b")))).isEqualTo(260);
   }

@@ -1,7 +1,9 @@
 package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -41,22 +43,60 @@ class ForwardingStorageSystemTest {
                 });
     var before = new ForwardingStorageSystem(behind) {};
 
-    for (var method : Stream.of(types).flatMap(type -> Stream.of(type.getMethods())).toList()) {
-      var result =
-          method.invoke(
-              before,
-              Stream.of(method.getParameterTypes())
-                  .map(ForwardingStorageSystemTest::defaultValue)
-                  .toArray());
-      if (method.getReturnType().isInterface()
-          && method.getReturnType().getPackage().equals(getClass().getPackage())) {
-        assertThat(result).as("a subclass can decorate %s", method).isSameAs(before);
-        assertThat(CAPABILITIES).contains(method.getReturnType());
+    for (var method : StorageSystem.class.getMethods()) {
+      if (CAPABILITIES.contains(method.getReturnType())) {
+        for (var ofCapability : method.getReturnType().getMethods()) {
+          assertForwarded(method.invoke(before), ofCapability, asked);
+        }
       } else {
-        assertThat(asked).containsExactly(method);
+        assertForwarded(before, method, asked);
       }
-      asked.clear();
     }
+  }
+
+  /// A decorator that chooses a system for each call must see the calls of every capability.
+  @Test
+  void routesEveryCallOfEveryCapability() throws ReflectiveOperationException {
+    var unreachable = new StorageException.Unavailable("no route");
+    var behind =
+        (StorageSystem)
+            Proxy.newProxyInstance(
+                StorageSystem.class.getClassLoader(),
+                new Class<?>[] {StorageSystem.class},
+                (_, method, _) -> {
+                  throw new AssertionError(method + " bypassed the router");
+                });
+    var router =
+        new ForwardingStorageSystem(behind) {
+          @Override
+          protected <T> T forward(Operation<T> operation) throws StorageException {
+            throw unreachable;
+          }
+        };
+
+    for (var accessor : StorageSystem.class.getMethods()) {
+      if (CAPABILITIES.contains(accessor.getReturnType())) {
+        var capability = accessor.invoke(router);
+        for (var method : accessor.getReturnType().getMethods()) {
+          assertThatThrownBy(() -> call(capability, method)).cause().isSameAs(unreachable);
+        }
+      }
+    }
+  }
+
+  private static void assertForwarded(Object target, Method method, List<Method> asked)
+      throws ReflectiveOperationException {
+    call(target, method);
+    assertThat(asked).containsExactly(method);
+    asked.clear();
+  }
+
+  private static void call(Object target, Method method) throws ReflectiveOperationException {
+    method.invoke(
+        target,
+        Stream.of(method.getParameterTypes())
+            .map(ForwardingStorageSystemTest::defaultValue)
+            .toArray());
   }
 
   /// The type's default value: null, zero or false.

@@ -6,12 +6,12 @@ import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.EditedText;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKeyStore.KeyCredentials;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.service.cluster.AccessKeyService;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -146,7 +146,7 @@ public final class AccessKeyCommands {
       throw new StorageException.InvalidArgument("specify both --id and --secret-file, or neither");
     }
     try (var in = Files.newInputStream(file)) {
-      var text = new String(in.readNBytes(MAX_SECRET_BYTES), StandardCharsets.UTF_8);
+      var text = EditedText.decode(file, in.readNBytes(MAX_SECRET_BYTES));
       return new KeyCredentials(id, text.replaceFirst("\\r?\\n\\z", ""));
     } catch (IOException e) {
       throw StorageException.from("read " + file, e);

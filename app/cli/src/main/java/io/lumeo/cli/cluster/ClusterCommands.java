@@ -3,6 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.SubcommandDefinition;
@@ -231,7 +232,8 @@ public final class ClusterCommands {
       @Option(
               names = "--limit",
               paramLabel = "SIZE",
-              description = "Maximum bytes per second to each datanode; 0 for no limit.")
+              description = "Maximum bytes per second to each datanode; 0 for no limit.",
+              converter = ByteSize.RateConverter.class)
           @Nullable ByteSize limit)
       throws IOException {
     if (limit == null) {
@@ -434,6 +436,7 @@ public final class ClusterCommands {
       @Option(
               names = "--keep",
               paramLabel = "TIME",
+              converter = DurationConverter.Retention.class,
               description = "Afterwards, delete backups of the same type that are older than TIME.")
           @Nullable Duration keep,
       @Option(

@@ -19,7 +19,7 @@ final class DirectoryRuleOptions extends ClusterOptions {
     public Duration convert(String text) {
       return text.equals("forever")
           ? DirectoryStorageRule.FOREVER
-          : new DurationConverter().convert(text);
+          : new DurationConverter.Retention().convert(text);
     }
   }
 

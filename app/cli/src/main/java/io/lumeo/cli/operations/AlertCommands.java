@@ -5,10 +5,7 @@ import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.configuration.ConfigurationHistory;
-import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.monitoring.AlertRow;
 import io.lumeo.service.monitoring.AlertService;
 import io.lumeo.service.monitoring.ChannelTestService;
@@ -18,7 +15,6 @@ import io.lumeo.service.monitoring.SilenceService.SilenceView;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -97,7 +93,7 @@ record AlertCommands(CliSession session) {
         options,
         "silence alerts until " + silence.until(),
         "silenced until " + silence.until(),
-        result(options, List.of(silence)));
+        Map.of("silences", List.of(silence)));
   }
 
   @Command(
@@ -124,23 +120,7 @@ record AlertCommands(CliSession session) {
     var ended =
         id == null ? service.end(which.scope(), options.reason) : service.end(id, options.reason);
     var what = HumanFormat.count(ended.size(), "silence");
-    return session.finish(options, "end " + what, what + " ended", result(options, ended));
-  }
-
-  /// Release 0.1.0 printed the active version of the configuration, so its fields remain.
-  private Map<String, @Nullable Object> result(
-      ConfigEditOptions options, List<SilenceView> silences) throws IOException {
-    var first = silences.getFirst();
-    var version =
-        new ConfigurationService(session.context(options))
-            .versions().stream()
-                .findFirst()
-                .orElseGet(() ->
-                    new ConfigurationHistory.Version(
-                        0, first.from(), first.author(), options.reason, ""));
-    var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(version));
-    fields.put("silences", silences);
-    return fields;
+    return session.finish(options, "end " + what, what + " ended", Map.of("silences", ended));
   }
 
   @Command(name = "test", description = "Send a test notification.")

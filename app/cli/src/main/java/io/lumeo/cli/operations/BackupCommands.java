@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PasswordOptions;
 import io.lumeo.cli.ResultPrinter.Column;
@@ -29,6 +30,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -134,12 +136,13 @@ final class BackupCommands {
               description =
                   "For a new name: a directory, s3://BUCKET/PREFIX, or an s3:, sftp: or rest: address of restic.")
           @Nullable String address,
-      @Option(names = "--upload-limit", paramLabel = "SIZE", description = UPLOAD_LIMIT)
+      @Option(
+              names = "--upload-limit",
+              paramLabel = "SIZE",
+              description = UPLOAD_LIMIT,
+              converter = ByteSize.RateConverter.class)
           @Nullable ByteSize uploadLimit,
       @Mixin PasswordOptions password,
-      // For the released spelling, which must not replace a lost repository.
-      @Option(names = "--named", hidden = true, description = "Require a name and an address.")
-          boolean named,
       @Option(
               names = {"-y", "--yes"},
               description = "Do not ask before a lost repository is replaced.")
@@ -147,9 +150,6 @@ final class BackupCommands {
       @Mixin ConfigEditOptions options)
       throws IOException {
     if (address == null) {
-      if (named) {
-        throw new StorageException.InvalidArgument("specify a name and an address");
-      }
       if (uploadLimit != null) {
         throw new StorageException.InvalidArgument(
             "--upload-limit is stored with a name; specify a name and an address");
@@ -164,11 +164,16 @@ final class BackupCommands {
           new RepositoryAddress(ready));
     }
     var variables = session.environment().environment();
+    var given = password.repository(address, null);
+    var typed =
+        given.hasPassword(variables)
+            ? Optional.<String>empty()
+            : session.console().askPassword("The repository's password");
     var spec =
         RepositorySpec.of(
             repository,
             address,
-            password.repository(address, null).password(variables),
+            typed.isPresent() ? typed.get() : given.password(variables),
             uploadLimit == null ? null : uploadLimit.bytes(),
             variables);
     var added = backups(options).addRepository(spec, options.reason);
@@ -204,10 +209,15 @@ final class BackupCommands {
           StorageAddress address,
       @Parameters(index = "1", paramLabel = "REPOSITORY", description = REPOSITORY)
           String repository,
-      @Option(names = "--upload-limit", paramLabel = "SIZE", description = UPLOAD_LIMIT)
+      @Option(
+              names = "--upload-limit",
+              paramLabel = "SIZE",
+              description = UPLOAD_LIMIT,
+              converter = ByteSize.RateConverter.class)
           @Nullable ByteSize uploadLimit,
       @Option(
               names = "--lock-for",
+              converter = DurationConverter.Retention.class,
               paramLabel = "TIME",
               description = "Protect the backup with S3 Object Lock for TIME, such as 30d.")
           @Nullable Duration lockFor,
@@ -398,7 +408,11 @@ final class BackupCommands {
   @Command(name = "prune", description = "Free the data that no backup uses, and repair the index.")
   int prune(
       @Parameters(paramLabel = "REPOSITORY", description = REPOSITORY) String repository,
-      @Option(names = "--upload-limit", paramLabel = "SIZE", description = UPLOAD_LIMIT)
+      @Option(
+              names = "--upload-limit",
+              paramLabel = "SIZE",
+              description = UPLOAD_LIMIT,
+              converter = ByteSize.RateConverter.class)
           @Nullable ByteSize uploadLimit,
       @Mixin PasswordOptions password,
       @Mixin ModifyOptions options)

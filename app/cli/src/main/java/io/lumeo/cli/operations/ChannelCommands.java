@@ -4,12 +4,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.text.EditedText;
 import io.lumeo.service.monitoring.ChannelService;
 import io.lumeo.service.monitoring.ChannelService.ChannelView;
 import io.lumeo.service.monitoring.ChannelSpec;
 import io.lumeo.service.monitoring.ChannelSpec.ChannelKind;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,14 +38,19 @@ record ChannelCommands(CliSession session) {
       })
   int add(
       @Parameters(paramLabel = "NAME", description = "Channel name.") String name,
+      @Option(names = "--replace", description = "Replace all settings of an existing channel.")
+          boolean replace,
       @Mixin AddOptions options)
       throws IOException {
+    var channels = new ChannelService(session.context(options));
+    var spec = options.spec(name);
     var added =
-        new ChannelService(session.context(options)).add(options.spec(name), options.reason);
+        replace ? channels.replace(spec, options.reason) : channels.add(spec, options.reason);
     return session.finish(
         options,
         "add channel '%s'".formatted(name),
-        "channel '%s' added; it receives %s".formatted(name, added.receives()),
+        "channel '%s' %s; it receives %s"
+            .formatted(name, replace ? "changed" : "added", added.receives()),
         added);
   }
 
@@ -75,7 +80,8 @@ record ChannelCommands(CliSession session) {
     @Option(
         names = "--template",
         paramLabel = "FORMAT",
-        description = "Webhook format: generic (default), slack, discord or ntfy.")
+        description =
+            "Webhook format: generic (default), slack, discord, ntfy, dingtalk, wecom or feishu.")
     @Nullable String template;
 
     @Option(
@@ -94,6 +100,12 @@ record ChannelCommands(CliSession session) {
         paramLabel = "FILE",
         description = "Read a bearer token from this file.")
     @Nullable Path tokenFile;
+
+    @Option(
+        names = "--secret-file",
+        paramLabel = "FILE",
+        description = "Read the webhook's signing key from this file.")
+    @Nullable Path secretFile;
 
     @Option(names = "--smtp", paramLabel = "SERVER", description = "Send mail through this server.")
     @Nullable String smtp;
@@ -144,6 +156,7 @@ record ChannelCommands(CliSession session) {
           template,
           allowPrivate,
           firstLine(tokenFile),
+          firstLine(secretFile),
           smtp,
           port,
           security,
@@ -155,7 +168,7 @@ record ChannelCommands(CliSession session) {
     }
 
     private static @Nullable String firstLine(@Nullable Path file) throws IOException {
-      return file == null ? null : Files.readString(file).lines().findFirst().orElse("");
+      return file == null ? null : EditedText.read(file).lines().findFirst().orElse("");
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.AddressArguments;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.SubcommandDefinition;
@@ -27,18 +28,21 @@ public final class CliCommandRegistry {
       ProcessEnvironment environment, CliConsole console, StopSignal stop) {
     var session = new CliSession(environment, console, stop);
 
+    var addresses = new AddressArguments(session);
+    var lvm = LvmCommands.entry(session); // for its commands, `local` is always LVM
     return Stream.of(
             StorageCommandRegistry.entries(session),
             NativePoolCommands.entries(session),
             ClusterCommands.entries(session),
             ClusterFileCommands.entries(session),
-            List.of(ClusterUpgradeCommand.entry(session), LvmCommands.entry(session)),
+            List.of(ClusterUpgradeCommand.entry(session), lvm),
             List.of(
                 BucketCommands.entry(session),
                 AccessKeyCommands.entry(session),
                 ReplicaCommands.entry(session)),
             operations(session))
         .flatMap(List::stream)
+        .map(entry -> entry.equals(lvm) ? entry : entry.withRewriter(addresses))
         .toList();
   }
 

@@ -6,6 +6,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.text.EditedText;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.AutoscalerConfigImporter;
 import io.lumeo.configuration.ConfigurationHistory.Version;
@@ -15,7 +16,6 @@ import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.local.LocalConfigAndStateService;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -152,7 +152,7 @@ record ConfigurationCommands(CliSession session) {
   void convert(
       @Parameters(paramLabel = "FILE", description = "File to convert, in JSON or YAML.") Path file)
       throws IOException {
-    var source = new ConfigSourceFile(String.valueOf(file.getFileName()), Files.readString(file));
+    var source = new ConfigSourceFile(String.valueOf(file.getFileName()), EditedText.read(file));
     var imported = AutoscalerConfigImporter.convert(source);
     session.console().print(ResultPrinter.sanitize(imported.yaml()));
     if (!imported.errors().isEmpty()) {

@@ -14,7 +14,9 @@ import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.policy.PolicyService.PolicySummary;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
-import java.time.temporal.ChronoUnit;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
@@ -263,9 +265,12 @@ record PolicyCommands(CliSession session) {
               + (backups.isEmpty() ? "" : ", and makes no backups");
     }
     var next =
-        edited.hasAgent()
-            ? "the next at " + policy.next().truncatedTo(ChronoUnit.SECONDS)
-            : "the schedule begins when its server runs";
+        "the next at %s (%s)%s"
+            .formatted(
+                LocalDateTime.ofInstant(policy.next(), ZoneId.of(policy.zone()))
+                    .format(DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm")),
+                policy.zone(),
+                edited.hasAgent() ? "" : ", if its server runs by then");
     return "policy '%s' takes snapshots %s and keeps %s; %s".formatted(id, schedule, keeps, next)
         + backups;
   }

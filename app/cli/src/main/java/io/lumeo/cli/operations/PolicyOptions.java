@@ -32,14 +32,15 @@ final class PolicyOptions extends ConfigEditOptions {
 
   @Option(
       names = "--schedule",
-      paramLabel = "CRON",
-      description = "Cron expression, such as '*/15 8-18 * * 1-5'.")
+      paramLabel = "WHEN",
+      description = "Such as daily, 02:30, or the cron expression '*/15 8-18 * * 1-5'.")
   private @Nullable String schedule;
 
   @Option(
       names = "--zone",
       paramLabel = "ZONE",
-      description = "The time zone of the schedule, such as Europe/Berlin (default: UTC).")
+      description =
+          "The time zone of the schedule, such as Europe/Berlin (initially the machine's).")
   private @Nullable String zone;
 
   @Option(

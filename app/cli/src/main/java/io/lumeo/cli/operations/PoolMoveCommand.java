@@ -31,7 +31,8 @@ final class PoolMoveCommand implements Callable<Integer> {
   @Option(
       names = "--read-limit",
       paramLabel = "SIZE",
-      description = "The most to copy per second (default: no limit).")
+      description = "The most to copy per second (default: no limit).",
+      converter = ByteSize.RateConverter.class)
   private @Nullable ByteSize readLimit;
 
   @Mixin private DestructiveChangeOptions options = new DestructiveChangeOptions();

@@ -53,7 +53,8 @@ final class PoolScrubCommand implements Callable<Integer> {
   @Option(
       names = "--read-limit",
       paramLabel = "SIZE",
-      description = "The most to read per second (default: as configured, or 100MiB).")
+      description = "The most to read per second (default: as configured, or 100MiB).",
+      converter = ByteSize.RateConverter.class)
   private @Nullable ByteSize readLimit;
 
   @Option(

@@ -61,10 +61,6 @@ final class SnapshotDiffCommand implements Callable<Integer> {
       description = "With --blocks: list all ranges of one snapshot that have data.")
   private boolean full;
 
-  /// Replaces the empty base of `--full`, for the released spelling `snapshot changes`.
-  @Option(names = "--since", hidden = true, paramLabel = "OLDER", description = "Base snapshot.")
-  private @Nullable StorageAddress since;
-
   @Mixin private StorageSystemOptions options = new StorageSystemOptions();
   @Mixin private PasswordOptions password = new PasswordOptions();
 
@@ -77,15 +73,11 @@ final class SnapshotDiffCommand implements Callable<Integer> {
     if (full && (!blocks || to != null)) {
       throw new StorageException.InvalidArgument("--full requires --blocks and only one snapshot");
     }
-    if (since != null && !full) {
-      throw new StorageException.InvalidArgument(
-          "specify the older snapshot first, without --since");
-    }
     var diffs =
         new SnapshotDiffService(session.context(options), password.file(), password.command());
     var printer = session.printer(options);
     if (blocks) {
-      printer.list(full ? diffs.blocksOf(from, since) : diffs.blocks(from, to), RANGES);
+      printer.list(full ? diffs.blocksOf(from, null) : diffs.blocks(from, to), RANGES);
       return ExitCode.OK.code();
     }
     var changes = diffs.files(from, to);

@@ -9,7 +9,6 @@ import io.lumeo.service.snapshot.SnapshotRestoreService;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /// `lumeo snapshot restore`: single files, or a new volume.
 @Command(
@@ -24,13 +23,6 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
 
   @Mixin private FileRestoreOptions restore = new FileRestoreOptions();
 
-  /// Nothing here needs confirmation, but released scripts may pass it.
-  @Option(
-      names = {"-y", "--yes"},
-      hidden = true,
-      description = "Do not ask for confirmation.")
-  private boolean yes;
-
   SnapshotRestoreCommand(CliSession session) {
     super(session);
   }
@@ -39,7 +31,7 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
   public Integer call() throws IOException, InterruptedException {
     var files = restore.spec();
     if (files.isPresent()) {
-      return print(new FileRestoreService(context(yes), files.get()).fromSnapshot(address()));
+      return print(new FileRestoreService(context(false), files.get()).fromSnapshot(address()));
     }
     var to = restore.to();
     if (to == null) {
@@ -49,6 +41,6 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
               .of(address())
               .withInstruction("to replace the volume's content, use '{command}'"));
     }
-    return print(new SnapshotRestoreService(context(yes)).toNewVolume(address(), to));
+    return print(new SnapshotRestoreService(context(false)).toNewVolume(address(), to));
   }
 }

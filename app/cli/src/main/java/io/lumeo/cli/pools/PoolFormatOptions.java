@@ -2,7 +2,6 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.storage.PoolSettingOptions;
 import io.lumeo.cli.storage.PropertyArguments;
 import io.lumeo.service.pool.PoolSpec;
 import io.lumeo.storage.property.AutoExtend;
@@ -11,8 +10,8 @@ import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.storage.property.PropertyValues;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// The format options of a new pool.
@@ -42,9 +41,6 @@ public final class PoolFormatOptions {
       description = "Size of a data block: 64K to 1G in steps of 64K (default: 64K).")
   ByteSize blockSize = new ByteSize(64 << 10);
 
-  @Option(names = "--skip-block-zeroing", description = "Same as --zero-new-blocks false.")
-  boolean skipBlockZeroing;
-
   @Option(
       names = "--auto-extend-step",
       paramLabel = "SIZE",
@@ -57,7 +53,13 @@ public final class PoolFormatOptions {
       description = "Never grow beyond this size.")
   @Nullable ByteSize autoExtendMaximum;
 
-  @Mixin PoolSettingOptions settings = new PoolSettingOptions();
+  @Option(
+      names = "--read-only",
+      paramLabel = "BOOL",
+      arity = "0..1",
+      fallbackValue = "true",
+      description = "Never write to the pool. A new pool keeps this as its property read-only.")
+  @Nullable Boolean readOnly;
 
   @Option(
       names = {"-O", "--option"},
@@ -68,7 +70,7 @@ public final class PoolFormatOptions {
 
   /// Whether `--read-only` is given.
   public boolean isReadOnly() {
-    return settings.values().get(PropertyTable.READ_ONLY);
+    return Objects.requireNonNullElse(readOnly, false);
   }
 
   /// The pool that the options describe.
@@ -76,8 +78,8 @@ public final class PoolFormatOptions {
   /// @throws StorageException.InvalidArgument if a property is invalid
   public PoolSpec spec() throws StorageException.InvalidArgument {
     var aliases =
-        settings
-            .values()
+        PropertyValues.NONE
+            .with(PropertyTable.READ_ONLY, readOnly)
             .with(
                 PropertyTable.AUTO_EXTEND,
                 AutoExtend.ofStep(bytes(autoExtendStep), bytes(autoExtendMaximum)));
@@ -86,9 +88,7 @@ public final class PoolFormatOptions {
         bytes(dataSize),
         metadataSize == null ? 0 : metadataSize.bytes(),
         blockSize.bytes(),
-        skipBlockZeroing
-            ? PropertyValues.of(PropertyTable.ZERO_NEW_BLOCKS, false).with(values)
-            : values);
+        values);
   }
 
   private static @Nullable Long bytes(@Nullable ByteSize size) {

@@ -6,7 +6,6 @@ import io.lumeo.cli.TagOptions;
 import io.lumeo.service.volume.CloneSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -47,13 +46,7 @@ final class CloneCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var wanted =
-        new CloneSpec(
-            origin,
-            name,
-            !inactive,
-            tags.list(),
-            properties.values(List.of(), PropertyValues.NONE));
+    var wanted = new CloneSpec(origin, name, !inactive, tags.list(), properties.values(List.of()));
     return session.print(options, new VolumeService(session.context(options)).createClone(wanted));
   }
 }

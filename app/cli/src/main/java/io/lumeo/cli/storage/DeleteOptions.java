@@ -3,6 +3,7 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
+import io.lumeo.cli.DurationConverter;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.volume.TrashService;
 import java.io.IOException;
@@ -21,7 +22,8 @@ final class DeleteOptions extends DestructiveChangeOptions {
   @Option(
       names = "--keep-for",
       paramLabel = "TIME",
-      description = "Time to keep in the trash, such as 12h or 30d (default: 7d).")
+      converter = DurationConverter.Retention.class,
+      description = "Time to keep in the trash, such as 12h, 30d or 6mo (default: 7d).")
   private @Nullable Duration keepFor;
 
   /// Deletes the volumes, provided that all of them exist. Returns the exit code.

@@ -18,6 +18,7 @@ import io.lumeo.service.pool.PropertyService;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -204,7 +205,6 @@ final class PoolCommands {
               completionCandidates = PropertyArguments.PoolAssignments.class,
               description = "Such as auto-extend=on; the value 'default' resets one.")
           @Nullable List<String> assignments,
-      @Mixin PoolSettingOptions settings,
       @Mixin AutoExtendOptions autoExtend)
       throws IOException {
     var all = new ArrayList<>(Objects.requireNonNullElse(assignments, List.<String>of()));
@@ -220,7 +220,7 @@ final class PoolCommands {
         PropertyArguments.parse(
             Property.Scope.POOL,
             all,
-            settings.values().with(PropertyTable.AUTO_EXTEND, autoExtend.toProperty()));
+            PropertyValues.NONE.with(PropertyTable.AUTO_EXTEND, autoExtend.toProperty()));
     if (values.isEmpty()) {
       throw new StorageException.InvalidArgument(
           "nothing to set",

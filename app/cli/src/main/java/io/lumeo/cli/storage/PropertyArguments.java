@@ -33,7 +33,7 @@ public final class PropertyArguments {
 
   /// Reads arguments such as `quota=10G`.
   ///
-  /// @param aliases the values of options such as `--quota`
+  /// @param aliases the values of options such as `--auto-extend`
   /// @throws StorageException.InvalidArgument if one is invalid, or a property is given twice
   public static PropertyValues parse(
       Property.Scope scope, List<String> assignments, PropertyValues aliases)

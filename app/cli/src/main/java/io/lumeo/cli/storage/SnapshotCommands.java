@@ -174,27 +174,8 @@ final class SnapshotCommands {
       @Option(
               names = "--consume",
               description = "Remove the snapshot as part of the rollback, as an LVM merge does.")
-          boolean consume,
-      // These two serve the released spelling 'snapshot restore --in-place'.
-      @Option(
-              names = "--as-restore",
-              hidden = true,
-              description = "Consume the snapshot, and print the result as a restore does.")
-          boolean asRestore,
-      @Option(
-              names = "--keep",
-              hidden = true,
-              description = "With --as-restore: keep the snapshot.")
-          boolean keep)
+          boolean consume)
       throws IOException {
-    if (asRestore ? to != null || safetyName != null || noSafety || consume : keep && consume) {
-      throw new StorageException.InvalidArgument("these options conflict; see --help");
-    }
-    if (asRestore) {
-      return session.print(
-          options,
-          new SnapshotService(session.context(options)).rollBackAsRestore(address, keep).results());
-    }
     if (to != null) {
       VolumeLookup.requireSameSystem(address, to);
     }

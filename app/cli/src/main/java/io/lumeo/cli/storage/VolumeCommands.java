@@ -35,8 +35,6 @@ import io.lumeo.service.volume.VolumeService;
 import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
-import io.lumeo.storage.property.PropertyTable;
-import io.lumeo.storage.property.PropertyValues;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,8 +85,6 @@ final class VolumeCommands {
           @Nullable ByteSize sizeOption,
       @Mixin TagOptions tags,
       @Mixin VolumePropertyOptions properties,
-      @Option(names = "--quota", paramLabel = "SIZE", description = "Same as -O quota=SIZE.")
-          @Nullable ByteSize quota,
       @Option(
               names = "--external-origin",
               paramLabel = "FILE",
@@ -110,13 +106,8 @@ final class VolumeCommands {
             tags.list(),
             encryption == null ? null : encryption.keyFile,
             externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString(),
-            properties.values(
-                List.of(), PropertyValues.NONE.with(PropertyTable.QUOTA, bytes(quota))));
+            properties.values(List.of()));
     return session.print(options, volumes(options).create(wanted));
-  }
-
-  private static @Nullable Long bytes(@Nullable ByteSize size) {
-    return size == null ? null : size.bytes();
   }
 
   private static StorageAddress poolOf(StorageAddress newVolume) {
@@ -452,15 +443,6 @@ final class VolumeCommands {
           @Nullable List<String> assignments,
       @Mixin TagChange tags,
       @Mixin VolumePropertyOptions properties,
-      @Option(names = "--quota", paramLabel = "SIZE", description = "Same as quota=SIZE.")
-          @Nullable ByteSize quota,
-      @Option(names = "--max-iops", paramLabel = "N", description = "Same as max-iops=N.")
-          @Nullable Long maxIops,
-      @Option(
-              names = "--max-bandwidth",
-              paramLabel = "SIZE",
-              description = "Same as max-bandwidth=SIZE.")
-          @Nullable ByteSize maxBandwidth,
       @Mixin AutoExtendOptions autoExtend,
       @Option(
               names = "--reason",
@@ -476,13 +458,7 @@ final class VolumeCommands {
               .of("", HumanFormat.sanitize(address.toString()))
               .withInstruction("write '{command}'"));
     }
-    var values =
-        properties.values(
-            Objects.requireNonNullElse(assignments, List.of()),
-            PropertyValues.NONE
-                .with(PropertyTable.QUOTA, bytes(quota))
-                .with(PropertyTable.MAX_IOPS, maxIops)
-                .with(PropertyTable.MAX_BANDWIDTH, bytes(maxBandwidth)));
+    var values = properties.values(Objects.requireNonNullElse(assignments, List.of()));
     boolean changesVolume = !tags.isEmpty() || !values.isEmpty();
     if (!autoExtend.isEmpty()) {
       if (changesVolume) {

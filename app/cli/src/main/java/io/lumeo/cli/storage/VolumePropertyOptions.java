@@ -17,10 +17,10 @@ final class VolumePropertyOptions {
       description = "Set a property, such as quota=10G or thick; repeatable.")
   private List<String> options = new ArrayList<>();
 
-  /// Reads the options, with further assignments and the values of their aliases.
-  PropertyValues values(List<String> assignments, PropertyValues aliases) throws StorageException {
+  /// Reads the options, with further assignments.
+  PropertyValues values(List<String> assignments) throws StorageException {
     var all = new ArrayList<>(assignments);
     options.forEach(option -> all.add(option.contains("=") ? option : option + "=true"));
-    return PropertyArguments.parse(Property.Scope.VOLUME, all, aliases);
+    return PropertyArguments.parse(Property.Scope.VOLUME, all, PropertyValues.NONE);
   }
 }

@@ -2,13 +2,13 @@ package io.lumeo.cli.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.CommandLineFixture;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommandException;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.StopSignal;

@@ -66,8 +66,8 @@ class LvmCommandsTest {
           lvm pool create vg p 400M --data-device /dev/sda      | lvcreate -y --type thin-pool -l 100
           pool extend vg/pool --data +40M                   | lvextend -l 210 vg/pool
           pool extend vg/pool --metadata 32M                | lvextend --poolmetadatasize 33554432b vg/pool
-          pool set vg/pool --discard no-passdown                  | lvchange --discards nopassdown vg/pool
-          pool set vg/pool --error-if-no-space true         | lvchange --errorwhenfull y vg/pool
+          pool set vg/pool discard=no-passdown              | lvchange --discards nopassdown vg/pool
+          pool set vg/pool error-if-no-space=true         | lvchange --errorwhenfull y vg/pool
           pool set vg/pool --auto-extend-at 70            | tee /etc/lvm/profile/lumeo-70-20.profile;lvchange --metadataprofile lumeo-70-20 vg/pool;lvchange --monitor y vg/pool
           pool set vg/pool --auto-extend-at 0                     | tee /etc/lvm/profile/lumeo-never.profile
           lvm group extend vg /dev/sdc                          | vgextend vg /dev/sdc
@@ -271,8 +271,8 @@ class LvmCommandsTest {
           2  | is not a size                          | snapshot create vg/data s --store much
           2  | give --data or --metadata              | pool extend vg/pool
           4  | specify one of: vg, vg/pool | volume create v 1G
-          2  | one of passdown, nopassdown         | pool set vg/pool --discard all
-          2  | invalid duration                       | volume delete vg/old --keep-for long
+          2  | one of passdown, nopassdown         | pool set vg/pool discard=all
+          2  | is not a duration                      | volume delete vg/old --keep-for long
           2  | unknown command 'snapsot'          | lvm snapsot create vg/data s
           """)
   void invalidRequestGivesOneLineError(int exitCode, String message, String line) {

@@ -61,7 +61,7 @@ class CommandAliasesTest {
     lumeo.fails(2, "are on different systems", "rm a local:b");
     lumeo.fails(3, "volume -f does not exist", "rm -- -f");
     assertThat(lumeo.ok("rm a b a"))
-        .startsWith("volume 'a' moved to the trash, volume 'b' moved to the trash\n");
+        .containsPattern("^volume 'a' moved to the trash until .*, volume 'b' moved to the trash");
     assertThat(lumeo.ok("rm -f --now photos")).contains("'photos' deleted");
     lumeo.fails(2, "'a', 'b'; use --yes", "trash empty");
     assertThat(lumeo.ok("trash empty --yes")).contains("'a', 'b' purged");
@@ -84,10 +84,19 @@ class CommandAliasesTest {
   }
 
   @Test
-  void releasedErrorsDoNotBecomeChanges() {
+  void aThresholdOfZeroIsRefused() {
     makePhotos();
-    lumeo.fails(2, "from 1 to 99", "grow set photos --threshold 0");
-    lumeo.fails(2, "a name and an address", "backup repository add usb");
+    lumeo.fails(2, "from 1 to 99", "volume set photos --auto-extend-at 0");
+  }
+
+  @Test
+  void withoutLvmLocalIsThePoolAsInRest() {
+    makePhotos();
+    assertThat(lumeo.ok("volume show local:pool/photos")).contains("4 MiB");
+    lumeo.ok("snapshot create local:pool/photos monday");
+    lumeo.ok("policy add local:photos --daily");
+    assertThat(lumeo.ok("snapshot list")).contains("photos@monday");
+    assertThat(lumeo.ok("policy list")).contains("photos");
   }
 
   @Test
@@ -105,7 +114,7 @@ class CommandAliasesTest {
     lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
     lumeo.fails(2, "'lumeo migration start'", "volume move photos");
     lumeo.fails(2, "unknown option '-t'; see", "list -t snapshot");
-    lumeo.fails(2, "'lumeo pool list' lists", "host list");
+    lumeo.fails(2, "'lumeo pool list' lists", "system list");
     lumeo.fails(2, "did you mean '--file'?", "snapshot restore photos@monday --path /etc");
     lumeo.fails(2, "URLs can name a system", "ls https://db1:8443/photos");
   }

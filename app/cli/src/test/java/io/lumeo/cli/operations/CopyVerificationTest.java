@@ -56,7 +56,7 @@ class CopyVerificationTest {
     lumeo.fails(14, "pool/monday, pool/tuesday", "snapshot verify --copies tuesday " + backup);
 
     assertThat(lumeo.ok("snapshot list --dir " + backup)).containsPattern("monday +diverged");
-    assertThat(lumeo.run("clone", "monday", "rescued", "--dir", backup.toString()).err())
+    assertThat(lumeo.run("volume", "clone", "monday", "rescued", "--dir", backup.toString()).err())
         .contains("differs from its source");
     assertThat(lumeo.ok("snapshot copy tuesday " + backup))
         .contains("64 KiB transferred, a full copy");
@@ -77,7 +77,7 @@ class CopyVerificationTest {
     }
     for (var use :
         List.of(
-            "clone half other",
+            "volume clone half other",
             "snapshot create half other",
             "snapshot restore half --to other",
             "snapshot verify half",

@@ -201,7 +201,7 @@ class DiscoveredSystemTest {
     lumeo.ok("volume create rack:lower/maps 8M");
     lumeo.ok("snapshot create rack:upper/books base");
     lumeo.ok("snapshot create rack:lower/maps base");
-    lumeo.ok("clone rack:upper/books@base copy");
+    lumeo.ok("volume clone rack:upper/books@base copy");
 
     assertThat(lumeo.ok("volume list rack:copy")).contains(" upper/books@base ");
   }

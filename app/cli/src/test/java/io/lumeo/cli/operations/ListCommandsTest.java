@@ -104,16 +104,15 @@ class ListCommandsTest {
 
   @Test
   void theCommandsOfHostShowNameTheirSystem() {
-    lumeo.ok("pool set --read-only true");
-    lumeo.ok("pool set images: --read-only true");
+    lumeo.ok("pool set read-only=true");
+    lumeo.ok("pool set images: read-only=true");
 
     assertThat(lumeo.ok("system show"))
         .contains(
-            "'lumeo pool set --read-only false --dir %s'"
-                .formatted(directory.resolve("lumeo-data")));
+            "'lumeo pool set read-only=false --dir %s'".formatted(directory.resolve("lumeo-data")));
     assertThat(lumeo.ok("system show images"))
         .contains(
-            "'lumeo pool set --read-only false --dir %s'".formatted(directory.resolve("images")));
+            "'lumeo pool set read-only=false --dir %s'".formatted(directory.resolve("images")));
   }
 
   @Test

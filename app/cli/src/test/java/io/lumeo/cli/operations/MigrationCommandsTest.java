@@ -77,6 +77,9 @@ class MigrationCommandsTest {
     if (!command.program().matches("thin_delta|thin_dump")) {
       return host.run(command);
     }
+    if (command.arguments().contains("-V")) {
+      return ScriptedCommandRunner.success("1.1.0");
+    }
     var nothing = "<superblock data_block_size=\"128\">\n<diff>\n</diff>\n</superblock>\n";
     try {
       command.streams().sink().write(ByteBuffer.wrap(nothing.getBytes(UTF_8)));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.monitoring.AgentMonitoring;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationFile;
@@ -331,7 +331,7 @@ class NativePoolOperationsTest {
   void trimReclaimsZeroBlocks() throws IOException {
     write(0, 8, 7);
     write(0, 8, 0);
-    assertThat(lumeo.ok("trim weekly"))
+    assertThat(lumeo.ok("volume trim --schedule weekly"))
         .containsPattern("images +pool/web +done ")
         .contains("8 MiB reclaimed");
   }

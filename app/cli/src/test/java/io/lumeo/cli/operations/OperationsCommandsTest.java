@@ -423,17 +423,18 @@ class OperationsCommandsTest {
 
   @Test
   void trimsReportReclaimedSpace() throws IOException {
-    assertThat(lumeo.ok("trim --dry-run")).containsPattern("here +vg/mail +dry-run +");
+    assertThat(lumeo.ok("volume trim --schedule --dry-run"))
+        .containsPattern("here +vg/mail +dry-run +");
     host.fill("mail", "50.00");
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains("fstrim")) {
         host.fill("mail", "20.00");
       }
     });
-    assertThat(lumeo.ok("trim weekly"))
+    assertThat(lumeo.ok("volume trim --schedule weekly"))
         .containsPattern("here +vg/mail +done +")
         .containsPattern("here +weekly +done +120 MiB reclaimed");
-    lumeo.fails(3, "trim schedule 'x' does not exist", "trim x");
+    lumeo.fails(3, "trim schedule 'x' does not exist", "volume trim --schedule x");
   }
 
   @Test
@@ -453,13 +454,10 @@ class OperationsCommandsTest {
   void aSnapshotIsRestoredInPlaceOrToANewVolume() throws IOException {
     lumeo.fails(2, "specify --file", "snapshot restore vg/home-snap");
     lumeo.fails(2, "add --file", "snapshot restore vg/home-snap --to ./directory");
-    lumeo.fails(2, "use --yes", "snapshot rollback --as-restore vg/home-snap");
-    assertThat(lumeo.ok("snapshot rollback --as-restore vg/home-snap --dry-run"))
-        .containsPattern("here +vg/home@home-snap +dry-run +");
+    lumeo.fails(2, "use --yes", "snapshot rollback vg/home-snap");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --to again")).contains("done");
     assertThat(host.find("again")).isPresent();
-    assertThat(lumeo.ok("snapshot rollback --as-restore vg/home-snap --keep --yes"))
-        .contains("done");
+    lumeo.ok("snapshot rollback vg/home-snap --yes");
     assertThat(host.shape()).contains("home-before-restore-20260301T120000Z");
     assertThat(verbs()).contains("volume.rollback done", "snapshot.clone done");
   }
@@ -599,7 +597,7 @@ class OperationsCommandsTest {
         .contains(
             "lumeo pool set vg/pool --auto-extend-at 70 --auto-extend-step 20% --config none");
     assertThat(lumeo.run("doctor", "--config", "none", "--output", "json").out())
-        .contains("\"set-auto-extend\"", "\"thresholdPercent\"");
+        .contains("\"set-properties\"", "\"at:70%,step:20%,max:none\"");
     assertThat(lumeo.run("doctor").out())
         .doesNotContain("autoextend vg/pool")
         .contains("Start the lumeo-agent service");
@@ -734,7 +732,7 @@ class OperationsCommandsTest {
   @Test
   void aHostThatDoesNotAnswerHidesNoOtherFromAnExplanation() throws IOException {
     lumeo.addSilentHost();
-    for (var what : List.of("retention", "grow")) {
+    for (var what : List.of("policy", "auto-extend")) {
       var outcome = lumeo.run(what, "explain");
       assertThat(outcome.out())
           .contains("here")

@@ -65,6 +65,15 @@ class PolicyEditingTest {
   }
 
   @Test
+  void aPolicyTakesATimeOfDayAndNoAmbiguousAge() {
+    lumeo.fails(2, "write 6min for minutes", "policy add photos --daily --expire-deleted 6m");
+
+    assertThat(
+            lumeo.ok("policy add photos --schedule 02:30 --zone Asia/Tokyo --expire-deleted 6mo"))
+        .containsPattern("the next at [-0-9]{10} 02:30 \\(Asia/Tokyo\\)");
+  }
+
+  @Test
   void renameExplainsHowToKeepVolumeInPolicy() {
     lumeo.ok("volume create mail 8M");
     lumeo.ok("policy add photos mail db-* --hourly");

@@ -89,7 +89,7 @@ class PropertyCommandsTest {
   /// disko-zfs 25: `zfs inherit` resets only one property at a time.
   @Test
   void severalPropertiesAreResetAtOnce() {
-    lumeo.ok("volume set demo:v --quota 4M --max-iops 500");
+    lumeo.ok("volume set demo:v quota=4M max-iops=500");
     lumeo.ok("volume set demo:v quota=default max-iops=none");
     assertThat(lumeo.ok("volume get demo:v")).doesNotContain("local");
   }
@@ -140,7 +140,7 @@ class PropertyCommandsTest {
   void errorsSayWhatToDo() {
     lumeo.fails(2, "did you mean 'max-iops'?", "volume get demo:v maxiops");
     lumeo.fails(2, "write quota=VALUE", "volume set demo:v quota");
-    lumeo.fails(2, "quota is given twice", "volume set demo:v quota=4M --quota 2M");
+    lumeo.fails(2, "quota is given twice", "volume set demo:v quota=4M -O quota=2M");
     lumeo.fails(2, "a property of volumes", "pool set demo: quota=4M");
     lumeo.fails(UNSUPPORTED, "use the volume's size", "volume get here:vg/mail quota");
     lumeo.fails(UNSUPPORTED, "limit the client", "volume set here:vg/mail max-iops=500");

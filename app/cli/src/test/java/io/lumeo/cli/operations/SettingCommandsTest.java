@@ -59,13 +59,13 @@ class SettingCommandsTest {
     assertThat(lumeo.ok("volume list here:")).contains("FS USE", "MOUNTED ON", " /mail");
     assertThat(edit("volume set here:vg/mail --auto-extend-step 300MB --auto-extend-max 900Gi"))
         .contains("by 300M", "80 %", "up to 900 GiB");
-    assertThat(edit("grow set here:vg/mail --threshold 70")).contains("by 300M", "70 %");
+    assertThat(edit("volume set here:vg/mail --auto-extend-at 70")).contains("by 300M", "70 %");
     assertThat(lumeo.ok("auto-extend explain")).contains("vg/mail");
-    lumeo.fails(2, "larger maximum", "grow set here:vg/mail --maximum 1M");
+    lumeo.fails(2, "larger maximum", "volume set here:vg/mail --auto-extend-max 1M");
     lumeo.fails(4, "is not mounted", "volume set demo:v --auto-extend");
 
     lumeo.fails(2, "needs a unit", "volume set here:vg/mail --auto-extend-step 20");
-    lumeo.fails(2, "set them separately", "volume set here:vg/mail --auto-extend --quota 1G");
+    lumeo.fails(2, "set them separately", "volume set here:vg/mail --auto-extend quota=1G");
     lumeo.fails(2, "cannot be combined", "volume set here:vg/mail --auto-extend --no-auto-extend");
     lumeo.ok("volume set mail --no-auto-extend");
     assertThat(directory.resolve("conf.d/growth.yaml")).doesNotExist();
@@ -85,7 +85,7 @@ class SettingCommandsTest {
           """)
   void ineffectiveSettingsAreReported(String setting, int exitCode, String reason)
       throws IOException {
-    lumeo.ok("pool set demo: --discard ignore");
+    lumeo.ok("pool set demo: discard=ignore");
     configure(setting);
 
     var check = lumeo.run("config", "check");

@@ -235,6 +235,9 @@ class UnconfiguredWorkflowsTest {
       return LocalCommandRunner.direct()
           .run(HostCommand.of("truncate", "-s", "" + sectors * 512, "" + device));
     }
+    if (line.equals("thin_delta -V")) {
+      return ScriptedCommandRunner.success("1.1.0");
+    }
     if (line.startsWith("thin_delta")) {
       var firstMib =
           "<superblock data_block_size=\"128\"><same begin=\"0\" length=\"16\"/></superblock>";

@@ -79,6 +79,16 @@ class RemotePoolCommandsTest {
   }
 
   @Test
+  void theLatestOfCopiesWithOneDateIsTheLastOne() throws IOException {
+    for (var name : List.of("c", "b", "a")) {
+      office.ok("snapshot create docs " + name);
+    }
+    List.of("c", "b", "a").forEach(this::push);
+
+    assertThat(nas.find("docs@latest").name()).isEqualTo("a");
+  }
+
+  @Test
   void otherCommandsTakeItsAddress() {
     nas.ok("volume create %s:new 1M".formatted(office.address()));
     assertThat(nas.ok("volume list %s:".formatted(office.address()))).contains("docs", "new");

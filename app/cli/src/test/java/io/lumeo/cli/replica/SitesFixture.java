@@ -2,12 +2,12 @@ package io.lumeo.cli.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.UserInteraction;

@@ -56,7 +56,7 @@ record StorageClassParameters(
         PropertyValues.parse(Property.Scope.VOLUME, rest));
   }
 
-  /// The parts of a request's fingerprint. Volumes store it, so its form is that of release 0.3.0.
+  /// The parts of a request's fingerprint. Volumes store it, so its form must not change.
   List<Object> fingerprintParts() {
     var options = new TreeMap<>(others);
     options.remove(PropertyTable.MAX_IOPS.name());

@@ -20,7 +20,6 @@ import io.lumeo.service.monitoring.SilenceService.SilenceRequest;
 import io.lumeo.service.monitoring.SilenceService.SilenceView;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.storage.property.FormerPropertyChange;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -149,7 +148,7 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
       return new RemedyView(
           remedy.id(),
           remedy.action(),
-          change == null ? null : FormerPropertyChange.describeKind(change),
+          change == null ? null : change.kind(),
           remedy.volume(),
           remedy.sizeBytes(),
           remedy.policy(),

@@ -72,6 +72,7 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
           accessKeyId,
           secretAccessKey == null ? null : Secret.of(secretAccessKey),
           region,
+          null,
           uploadBytesPerSecond);
     }
 

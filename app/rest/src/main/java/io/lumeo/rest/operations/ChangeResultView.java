@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.change.ChangeResult;
+import io.lumeo.changes.ChangeResult;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.problem.Message;
 import io.lumeo.service.ChangeSetResult;

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the configuration and its history.
 ///
-/// The text may contain secret URLs, so only administrators can read it. All users can read diffs,
-/// with secrets masked.
+/// The text may contain secret URLs, so only administrators can read it.
 record ConfigurationEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
   private static final String CONFIGURATION = "/api/v1/configuration";
   private static final String VERSIONS = CONFIGURATION + "/versions";
@@ -47,6 +46,7 @@ record ConfigurationEndpoints(StorageSystemRegistry systems) implements Endpoint
             .produces(HttpBodyType.many(ConfigError.class)),
         ApiRoute.of(
                 "GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
+            .requireRole(UserRole.ADMINISTRATOR)
             .produces(HttpBodyType.many(ConfigurationVersionView.class)),
         ApiRoute.of("GET", VERSION, "returns a configuration version", this::version)
             .requireRole(UserRole.ADMINISTRATOR)
@@ -56,6 +56,7 @@ record ConfigurationEndpoints(StorageSystemRegistry systems) implements Endpoint
                 VERSION + "/diff",
                 "returns a version's changes as a unified diff",
                 this::diff)
+            .requireRole(UserRole.ADMINISTRATOR)
             .queryParam("from", "integer")
             .produces(HttpBodyType.one(ConfigurationDiffView.class)),
         ApiRoute.of(

@@ -76,13 +76,12 @@ record ForecastEndpoints(
   ///
   /// @param status the worst status of any alert or system
   /// @param problems the problems that require action, worst first
-  /// @param space of all systems; `capacity` has the same values
+  /// @param space of all systems
   /// @param earliestFull the resource that fills first, if any
   public record Overview(
       DisplayedHealthStatus status,
       List<OverviewProblem> problems,
       PoolSpace space,
-      CapacitySummary capacity,
       @Nullable ForecastView earliestFull,
       String version) {}
 
@@ -130,13 +129,6 @@ record ForecastEndpoints(
     }
   }
 
-  /// The total space of all systems.
-  ///
-  /// @param usedBytes space that contains data
-  /// @param reservedBytes space allocated to pools and volumes but still empty
-  public record CapacitySummary(
-      long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
-
   private ApiResponse overview(RequestContext call) throws IOException {
     var now = managed.now();
     var problems = new ArrayList<OverviewProblem>();
@@ -170,8 +162,7 @@ record ForecastEndpoints(
 
     var space = PoolSpace.of(inventories);
     return ApiResponse.ok(
-        new Overview(
-            status, problems, space, capacity(space), earliest(forecasts(call, null)), version));
+        new Overview(status, problems, space, earliest(forecasts(call, null)), version));
   }
 
   private static OverviewProblem unreachable(StorageSystemView view, Instant now) {
@@ -184,11 +175,6 @@ record ForecastEndpoints(
         null,
         List.of(),
         null);
-  }
-
-  private static CapacitySummary capacity(PoolSpace space) {
-    return new CapacitySummary(
-        space.capacityBytes(), space.usedBytes(), space.reservedBytes(), space.freeBytes());
   }
 
   private static @Nullable ForecastView earliest(List<ForecastView> forecasts) {

@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeAuthor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;

@@ -228,8 +228,7 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   private ApiResponse revokeKey(RequestContext call) throws IOException {
-    keys(call).revoke(call.pathParam("key"));
-    return ApiResponse.noContent();
+    return ApiResponse.noContent().withRecordable(keys(call).revoke(call.pathParam("key")));
   }
 
   private ObjectStorageService objects(RequestContext call) throws IOException {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param keep the number of latest snapshots to keep
 /// @param retention the retention counts, instead of `keep`
 /// @param backups named repositories to back up to, in addition to the present ones
+/// @param stoppedBackups repositories to no longer back up to; their backups stay
 /// @param backupRetention the counts to change for `backups`, or for all of the policy's
 ///   repositories if that is empty
 /// @param together whether to snapshot and recover the volumes at one point in time; the default if
@@ -38,6 +39,7 @@ public record PolicyEditRequest(
     PolicyView.@Nullable RetentionView retention,
     @Nullable Boolean paused,
     List<String> backups,
+    List<String> stoppedBackups,
     PolicyView.@Nullable RetentionView backupRetention,
     @Nullable Boolean together,
     @Nullable Integer perOrigin,
@@ -72,7 +74,7 @@ public record PolicyEditRequest(
         counts(retention),
         paused,
         backups,
-        List.of(),
+        stoppedBackups,
         backupCounts,
         together,
         PolicyChange.snapshotKeys(perOrigin, store, onOriginGrowth));

@@ -247,7 +247,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
     return new JobSchedule(
         "preview",
         CronSchedule.parse(wanted.schedule(), "preview"),
-        ZoneId.of(wanted.zone() == null ? "UTC" : wanted.zone()),
+        wanted.zone() == null ? ZoneId.systemDefault() : ZoneId.of(wanted.zone()),
         Duration.ofSeconds(jitter),
         null);
   }

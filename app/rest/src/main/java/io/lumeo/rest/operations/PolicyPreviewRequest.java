@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A request to preview a schedule and retention rules.
 ///
-/// @param zone the time zone; UTC by default
+/// @param zone the time zone; by default the server's, as for a new policy
 /// @param jitterSeconds the maximum delay of a run
 /// @param retention null for the default rules
 /// @param days the length of the calendar; 30 by default

@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeAuthor;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
@@ -81,6 +81,19 @@ final class RemoteDriverEndpoints implements EndpointGroup {
                     "lists the ranges of a snapshot that are unchanged since its creation",
                     call -> ApiResponse.ok(driver.unmodified(system(call), call.pathParam("uuid"))))
                 .produces(HttpBodyType.one(UnmodifiedExtents.class)),
+            ApiRoute.of(
+                    "POST",
+                    INVENTORY + "/{uuid}/digest",
+                    "returns a digest of the checksums that the pool has for ranges of a volume",
+                    call ->
+                        ApiResponse.ok(
+                            driver.recordedDigest(
+                                system(call),
+                                call.pathParam("uuid"),
+                                call.body(RemoteDriverMessages.RecordedDigestRequest.class))))
+                .readOnly()
+                .consumes(HttpBodyType.one(RemoteDriverMessages.RecordedDigestRequest.class))
+                .produces(HttpBodyType.one(RemoteDriverMessages.RecordedDigest.class)),
             ApiRoute.of(
                     "POST",
                     INVENTORY + "/{uuid}/mappings",

@@ -75,8 +75,13 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
   /// @param keepSnapshot whether to keep the snapshot; true by default, except for classic
   ///   snapshots
   /// @param safetySnapshot whether to snapshot the current content first; true by default
+  /// @param safetyName of that snapshot; by default it has the time, and so differs from a dry
+  ///   run's
   public record VolumeRollbackRequest(
-      String snapshot, @Nullable Boolean keepSnapshot, @Nullable Boolean safetySnapshot) {}
+      String snapshot,
+      @Nullable Boolean keepSnapshot,
+      @Nullable Boolean safetySnapshot,
+      @Nullable String safetyName) {}
 
   /// A request to send a dm-thin message, such as `create_thin 0`.
   public record PoolMessageRequest(String message) {}
@@ -326,7 +331,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
                 call.pathParam("volume"),
                 wanted.keepSnapshot(),
                 !Boolean.FALSE.equals(wanted.safetySnapshot()),
-                null));
+                wanted.safetyName()));
   }
 
   private static StorageAddress pool(RequestContext call) {

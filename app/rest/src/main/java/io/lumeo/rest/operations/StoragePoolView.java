@@ -7,7 +7,6 @@ import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolSpace;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.ChecksumStatus;
 import io.lumeo.storage.health.HealthStatus;
@@ -15,7 +14,6 @@ import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.Property;
 import io.lumeo.storage.property.PropertyDefinition;
-import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertySchemas;
 import io.lumeo.storage.property.PropertyTable;
 import java.util.List;
@@ -30,10 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// @param pool the parent volume group's name, or null
 /// @param space its space as commands, reports and metrics show it; `thresholds` apply to it
 /// @param replicas the number that `space` assumes; null unless the other sizes are raw
-/// @param usable in bytes of client data; null unless the other sizes include replicas and
-///   reserves, or the disk under the pool or auto-extend changes its capacity
-/// @param capacityBytes `sizeBytes`, corrected for the disk under the pool and for auto-extend
-/// @param metadataCapacityBytes the same for the metadata
+/// @param sizeBytes as its system reports it, like `usedBytes`; raw in a cluster
+/// @param metadataCapacityBytes `metadataSizeBytes`, corrected for its disk and for auto-extend
 /// @param metadataSizeBytes null if there is no metadata
 /// @param unitBytes the allocation unit
 /// @param virtualBytes the total size of its volumes and snapshots
@@ -41,8 +37,6 @@ import org.jspecify.annotations.Nullable;
 /// @param healthReason the problem, or empty
 /// @param status the worst of its health, usage and alerts
 /// @param thresholds for data usage; null if being full is harmless, as in a volume group
-/// @param options the values that release 0.3.0 had; null for a volume group
-/// @param volumeOptions the `options` that new volumes accepted in that release
 /// @param volumeProperties the properties that its volumes can have
 /// @param ioErrors null if the system does not count the errors of its disks
 /// @param checksums null unless it is a Lumeo pool
@@ -55,10 +49,8 @@ public record StoragePoolView(
     @Nullable String pool,
     PoolSpace space,
     @Nullable Integer replicas,
-    @Nullable SpaceUsage usable,
     long sizeBytes,
     long usedBytes,
-    long capacityBytes,
     @Nullable Long metadataCapacityBytes,
     @Nullable Long metadataSizeBytes,
     @Nullable Long metadataUsedBytes,
@@ -72,9 +64,7 @@ public record StoragePoolView(
     @Nullable UsageThresholds thresholds,
     @Nullable UsageThresholds metadataThresholds,
     List<StorageCapability> capabilities,
-    PropertyForms.@Nullable Options options,
     @JsonSchema(PropertySchemas.PoolPropertyValues.class) Map<String, Object> properties,
-    List<PropertyForms.VolumeOption> volumeOptions,
     List<PropertyDefinition> volumeProperties,
     Pool.@Nullable IoErrors ioErrors,
     @Nullable ChecksumStatus checksums) {
@@ -96,10 +86,8 @@ public record StoragePoolView(
             : inventory.pool(pool.parent()).map(Pool::name).orElse(pool.parent()),
         PoolSpace.of(inventory, pool),
         usable == null ? null : Integer.valueOf(usable.replicas()),
-        pool.dataCapacityIfDifferent(),
         pool.data().sizeBytes(),
         pool.data().usedBytes(),
-        (usable == null ? pool.dataCapacity() : pool.data()).sizeBytes(),
         metadataCapacity == null ? null : Long.valueOf(metadataCapacity.sizeBytes()),
         metadata == null ? null : Long.valueOf(metadata.sizeBytes()),
         metadata == null ? null : Long.valueOf(metadata.usedBytes()),
@@ -113,9 +101,7 @@ public record StoragePoolView(
         pool.isThin() ? statuses.poolData() : null,
         pool.isThin() && metadata != null ? statuses.poolMetadata() : null,
         pool.capabilities().stream().sorted().toList(),
-        PropertyForms.OfPool.of(pool).options(),
         pool.properties().toJson(),
-        PropertyForms.Supported.of(pool.traits().properties()).volumeOptions(),
         PropertyTable.of(Property.Scope.VOLUME).stream()
             .filter(pool.traits()::supports)
             .map(PropertyDefinition::of)

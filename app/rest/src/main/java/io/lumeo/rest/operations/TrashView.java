@@ -18,9 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param originalName its name before deletion
 /// @param pool its pool's name
 /// @param until when it may be purged; null if unknown
-/// @param exclusiveBytes the space that purging it alone would free, as last computed and in a
-///   cluster raw; or null
-/// @param countedAt when that was computed, or null
+/// @param countedAt when its exclusive space was computed, or null
 public record TrashView(
     String name,
     String originalName,
@@ -30,7 +28,6 @@ public record TrashView(
     long sizeBytes,
     VolumeSpace space,
     @Nullable Instant until,
-    @Nullable Long exclusiveBytes,
     @Nullable Instant countedAt) {
 
   static Stream<TrashView> of(VolumeLister.SystemVolumes trash) {
@@ -48,7 +45,6 @@ public record TrashView(
         volume.sizeBytes(),
         ExclusiveSizeCache.spaceOf(inventory, volume, counted),
         VolumeTags.trashedUntilIn(volume.tags()).orElse(null),
-        counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt());
   }
 }

@@ -1,7 +1,9 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.common.json.JsonFields;
-import io.lumeo.storage.property.PropertyForms;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import io.lumeo.common.json.JsonSchema;
+import io.lumeo.storage.property.PropertySchemas.VolumePropertyValues;
 import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,8 @@ public record VolumeCreateRequest(
     @Nullable String keyFile,
     @Nullable Boolean encrypted,
     @Nullable String externalOrigin,
-    @JsonFields(PropertyForms.Initial.class) PropertyValues properties) {
+    @JsonSchema(VolumePropertyValues.class) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        PropertyValues properties) {
   public VolumeCreateRequest {
     if ((sizeBytes == null) == (origin == null)) {
       throw new IllegalArgumentException(

@@ -1,7 +1,9 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.common.json.JsonFields;
-import io.lumeo.storage.property.PropertyForms;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import io.lumeo.common.json.JsonSchema;
+import io.lumeo.storage.property.PropertySchemas.VolumePropertyValues;
 import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.stream.Stream;
@@ -20,7 +22,8 @@ public record VolumeUpdateRequest(
     @Nullable Boolean growFileSystem,
     @Nullable Boolean shrink,
     @Nullable List<String> tags,
-    @JsonFields(PropertyForms.VolumeUpdate.class) PropertyValues properties) {
+    @JsonSchema(VolumePropertyValues.class) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        PropertyValues properties) {
   public VolumeUpdateRequest {
     if (Stream.of(name == null, sizeBytes == null, tags == null, properties.isEmpty())
             .filter(none -> !none)

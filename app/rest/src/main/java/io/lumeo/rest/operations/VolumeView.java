@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.agent.runs.VolumeSelection;
@@ -7,8 +8,7 @@ import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.common.json.Flatten;
-import io.lumeo.common.json.JsonFields;
+import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
@@ -21,7 +21,7 @@ import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertySchemas.VolumePropertyValues;
 import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.List;
@@ -35,17 +35,17 @@ import org.jspecify.annotations.Nullable;
 /// @param tags excludes Lumeo's reserved tags
 /// @param properties those that differ from their defaults
 public record VolumeView(
-    @Flatten Identity identity,
-    @Flatten Sizes sizes,
+    @JsonUnwrapped Identity identity,
+    @JsonUnwrapped Sizes sizes,
     VolumeSpace space,
-    @Flatten Lineage lineage,
+    @JsonUnwrapped Lineage lineage,
     List<String> tags,
-    @JsonFields(PropertyForms.Shown.class) PropertyValues properties,
+    @JsonSchema(VolumePropertyValues.class) PropertyValues properties,
     List<StorageCapability> capabilities,
-    @Flatten Condition condition,
-    @Flatten Protection protection,
-    @Flatten Access access,
-    @Flatten Content content) {
+    @JsonUnwrapped Condition condition,
+    @JsonUnwrapped Protection protection,
+    @JsonUnwrapped Access access,
+    @JsonUnwrapped Content content) {
 
   /// The names and the kind of a volume.
   ///
@@ -77,29 +77,15 @@ public record VolumeView(
     }
   }
 
-  /// The size of a volume, and its space as its system reports it. In a cluster, `exclusiveBytes`
-  /// and `snapshotsBytes` are raw.
+  /// The size of a volume.
   ///
-  /// @param usedBytes null if the system does not report it
   /// @param storeSizeBytes the store size of a classic snapshot; otherwise null
-  /// @param exclusiveBytes the space that deleting it alone would free, as last computed; or null
-  /// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
-  ///   the trash; null for a snapshot, or if unknown
-  /// @param countedAt when those were computed, or null
-  public record Sizes(
-      long sizeBytes,
-      @Nullable Long usedBytes,
-      @Nullable Long storeSizeBytes,
-      @Nullable Long exclusiveBytes,
-      @Nullable Long snapshotsBytes,
-      @Nullable Instant countedAt) {
+  /// @param countedAt when its exclusive space was computed, or null
+  public record Sizes(long sizeBytes, @Nullable Long storeSizeBytes, @Nullable Instant countedAt) {
     static Sizes of(Volume volume, @Nullable Count counted) {
       return new Sizes(
           volume.sizeBytes(),
-          used(volume.data()),
           volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? size(volume.data()) : null,
-          counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
-          counted == null ? null : counted.snapshotsBytes(),
           counted == null ? null : counted.countedAt());
     }
   }

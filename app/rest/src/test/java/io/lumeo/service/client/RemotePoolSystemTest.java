@@ -9,11 +9,9 @@ import io.lumeo.common.json.Json;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.storage.property.PropertyTable;
 import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -29,7 +27,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
@@ -180,25 +177,6 @@ class RemotePoolSystemTest {
       }
       return rest.answer(request);
     };
-  }
-
-  @Test
-  void settingAPropertyAsksToRestartAServerOfThePreviousRelease() throws IOException {
-    var pool = client(alive(_ -> Optional.of(answer("{}"))));
-
-    assertThatThrownBy(() -> pool.plan(Change.SetProperties.of("v", PropertyTable.MAX_IOPS, 500L)))
-        .isInstanceOf(StorageException.Refused.class)
-        .hasMessageContainingAll("max-iops=500", "restart it");
-  }
-
-  @Test
-  void anInspectionAsksToRestartAServerThatWouldDeleteItsClone() throws IOException {
-    var pool = client(alive(_ -> Optional.of(answer("{}"))));
-    var request = new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of(), null);
-
-    assertThatThrownBy(() -> pool.inspect(request, ProgressMonitor.none()))
-        .isInstanceOf(StorageException.Refused.class)
-        .hasMessageContainingAll("snapshot", "restart it");
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.supervisor.ComponentSupervisor;
-import io.lumeo.host.DeviceAttacher;
 import io.lumeo.service.StopSignal;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -17,9 +16,13 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /// `lumeo cluster master`, `datanode` and `gateway`: one node in the foreground.
 @Command(
@@ -43,6 +46,11 @@ public final class ClusterNodeCommand implements Callable<Integer> {
       description = "The node's configuration, in JSON or YAML.")
   private Path file = Path.of("");
 
+  @Option(names = "--check", description = "Check the file and exit, without starting the node.")
+  private boolean check;
+
+  @Spec private @Nullable CommandSpec spec;
+
   public ClusterNodeCommand(PeerIdentity.Role role, StopSignal stop) {
     this.role = role;
     this.stop = stop;
@@ -50,6 +58,13 @@ public final class ClusterNodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (check) {
+      var node = NodeConfiguration.read(file, role);
+      var out = Objects.requireNonNull(spec).commandLine().getOut();
+      out.printf("%s is a valid configuration of %s%n", file, node.id());
+      out.flush();
+      return ExitCode.OK.code();
+    }
     try (var supervisor = new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT)) {
       if (role == PeerIdentity.Role.GATEWAY) {
         var monitor = new GatewayConfigurationMonitor(file, supervisor);
@@ -72,7 +87,6 @@ public final class ClusterNodeCommand implements Callable<Integer> {
   private void run(
       NodeConfiguration configuration, ComponentSupervisor supervisor, Runnable onStarted)
       throws IOException, InterruptedException {
-    DeviceAttacher.SYSTEM.requireServable(configuration.dataDirectory());
     nameProcess();
     if (System.getenv(SUPERVISED) != null) {
       Thread.ofPlatform().daemon().name("supervisor").start(ClusterNodeCommand::stopAtEndOfInput);

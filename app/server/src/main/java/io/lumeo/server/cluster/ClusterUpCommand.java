@@ -13,7 +13,6 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.host.DeviceAttacher;
 import io.lumeo.server.LumeoServer;
 import io.lumeo.server.ServerAgentRuntime;
 import io.lumeo.server.ServerLog;
@@ -92,7 +91,6 @@ public final class ClusterUpCommand implements Callable<Integer> {
     var dir = new ClusterAdminDirectory(directory);
     try (var _ = DirectoryLock.acquire(dir.path());
         var log = ServerLog.begin(directory)) {
-      DeviceAttacher.SYSTEM.requireServable(dir.path());
       boolean isNew = !dir.isInitialized();
       var cluster =
           isNew

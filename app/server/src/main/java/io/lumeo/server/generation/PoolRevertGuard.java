@@ -252,7 +252,7 @@ public final class PoolRevertGuard implements AutoCloseable {
         volumes.diskCounters().values().stream().mapToLong(it -> it.writes().count()).sum(),
         volumes.holders().all().values().stream()
             .flatMap(holders -> holders.entries().stream())
-            .map(holder -> holder.toProxy().encode())
+            .map(holder -> holder.serialized().encode())
             .sorted()
             .toList());
   }

@@ -2,13 +2,13 @@ package io.lumeo.block.holder;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.lumeo.block.holder.VolumeHolder.Access;
 import io.lumeo.block.holder.VolumeHolder.KubernetesNode;
 import io.lumeo.block.holder.VolumeHolder.LocalAttachment;
 import io.lumeo.block.holder.VolumeHolder.LocalGuest;
 import io.lumeo.block.holder.VolumeHolder.RemoteAttachment;
 import io.lumeo.block.holder.VolumeHolder.RemoteGuest;
-import io.lumeo.problem.SerializationProxy;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
@@ -19,9 +19,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A [VolumeHolder] in the format of release 0.3.0: as JSON in REST, journals and the cluster's
-/// messages, and as [text][#encode] in catalogs, the masters' log and NBD options. It has the
-/// fields of all kinds; those that do not apply are empty or null.
+/// A [VolumeHolder] as it is stored and sent: as JSON in REST, journals and the cluster's messages,
+/// and as [text][#encode] in catalogs, the masters' log and NBD options. It has the fields of all
+/// kinds; those that do not apply are empty or null.
+@JsonTypeName("VolumeHolder")
 public record SerializedHolder(
     String id,
     Kind kind,
@@ -33,8 +34,7 @@ public record SerializedHolder(
     String gateway,
     @Nullable HolderLifetime lifetime,
     @Nullable TcpEndpoints endpoints,
-    HolderRequest request)
-    implements SerializationProxy<VolumeHolder> {
+    HolderRequest request) {
 
   /// The kind of a holder. A local attachment or guest has a lifetime, and a remote one has none.
   public enum Kind {
@@ -74,7 +74,7 @@ public record SerializedHolder(
         holder.request());
   }
 
-  @Override
+  /// The holder that it describes.
   public VolumeHolder resolve() {
     return switch (kind) {
       case ATTACHMENT ->

@@ -1,6 +1,7 @@
 package io.lumeo.block.holder;
 
-import io.lumeo.problem.SerializationProxy;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One user of a volume, whether or not it is connected now. `docs/design/holders.md` compares the
 /// five kinds. All are stored and sent as a [SerializedHolder].
-public sealed interface VolumeHolder extends SerializationProxy.Source<SerializedHolder> {
+public sealed interface VolumeHolder {
   /// The client name of the server's own user, root and loopback.
   String LOCAL = "local";
 
@@ -295,8 +296,15 @@ public sealed interface VolumeHolder extends SerializationProxy.Source<Serialize
     return List.of(id(), client(), client() + "@" + host(), name(), describe()).contains(selector);
   }
 
-  @Override
-  default SerializedHolder toProxy() {
+  /// Its stored form.
+  @JsonValue
+  default SerializedHolder serialized() {
     return SerializedHolder.of(this);
+  }
+
+  /// The holder that a stored form describes.
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  static VolumeHolder of(SerializedHolder stored) {
+    return stored.resolve();
   }
 }

@@ -52,6 +52,7 @@ public final class LinuxSyscalls {
   public static final int POSIX_FADV_RANDOM = 1;
   public static final int POSIX_FADV_WILLNEED = 3;
 
+  public static final int LOCK_SH = 1;
   public static final int LOCK_EX = 2;
   public static final int LOCK_NB = 4;
   public static final int LOCK_UN = 8;
@@ -237,11 +238,28 @@ public final class LinuxSyscalls {
 
   /// Whether a file is on ext4 or XFS; false if that cannot be determined.
   public static boolean isOnExt4OrXfs(int descriptor) {
+    int type = fileSystemType(descriptor);
+    return type == PageCacheIdentity.EXT4 || type == PageCacheIdentity.XFS;
+  }
+
+  /// Whether a file's file system is known to answer [#SEEK_DATA] without writing anything.
+  public static boolean findsHolesQuickly(int descriptor) {
+    return switch (fileSystemType(descriptor)) {
+      case PageCacheIdentity.EXT4,
+          PageCacheIdentity.XFS,
+          PageCacheIdentity.BTRFS,
+          PageCacheIdentity.TMPFS ->
+          true;
+      default -> false;
+    };
+  }
+
+  /// Returns the magic number, or 0 if it cannot be determined.
+  private static int fileSystemType(int descriptor) {
     try (var arena = Arena.ofConfined()) {
       var statfs = arena.allocate(STATFS_BYTES, Long.BYTES);
       boolean isKnown = call(find("fstatfs"), descriptor, statfs.address(), 0, 0) >= 0;
-      int type = (int) statfs.get(JAVA_LONG, 0);
-      return isKnown && (type == PageCacheIdentity.EXT4 || type == PageCacheIdentity.XFS);
+      return isKnown ? (int) statfs.get(JAVA_LONG, 0) : 0;
     }
   }
 

@@ -22,7 +22,7 @@ public final class PageCacheIdentity {
   static final int EXT4 = 0xef53;
   static final int XFS = 0x5846_5342;
   static final int BTRFS = 0x9123_683e;
-  private static final int TMPFS = 0x0102_1994;
+  static final int TMPFS = 0x0102_1994;
   private static final long FS_IOC_GETVERSION = 0x8008_7601L;
   private static final long BTRFS_IOC_FS_INFO = 0x8400_941fL;
   private static final int BTRFS_FSID_OFFSET = 16;

@@ -80,6 +80,11 @@ public record MeteredDevice(BlockDevice device, IoRecorder io) implements BlockD
   }
 
   @Override
+  public boolean findsHolesQuickly() {
+    return device.findsHolesQuickly();
+  }
+
+  @Override
   public long preferredBlockBytes() {
     return device.preferredBlockBytes();
   }

@@ -51,9 +51,9 @@ class VolumeHoldersTest {
     assertThat(holders.detach(_ -> true).blocking(after)).isPresent();
     assertThat(
             List.of(
-                after.toProxy().encode().replace("boot", "later"),
-                after.toProxy().encode().replace(":0:0:", ":7:9:"),
-                after.toProxy().encode().replace("local", "other")))
+                after.serialized().encode().replace("boot", "later"),
+                after.serialized().encode().replace(":0:0:", ":7:9:"),
+                after.serialized().encode().replace("local", "other")))
         .map(VolumeHoldersTest::decodeGuest)
         .noneMatch(before::hasSameOrigin);
   }

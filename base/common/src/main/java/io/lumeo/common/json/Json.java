@@ -6,23 +6,18 @@ import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.Reader;
 import java.io.StringReader;
-import java.io.StringWriter;
-import java.io.Writer;
 import java.math.BigInteger;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
-import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.core.json.JsonFactory;
@@ -32,7 +27,7 @@ import tools.jackson.core.util.DefaultPrettyPrinter;
 /// The JSON parser and writer. It converts text to and from trees of [Map], [java.util.List],
 /// [String], [Long], [Double], [Boolean] and null, with [BigInteger] for unsigned 64-bit values.
 ///
-/// Only Jackson's streaming API is used; [JsonRecordMapper] does the data binding. Thread-safe.
+/// [JsonRecordMapper] binds such trees to records. Thread-safe.
 public final class Json {
   /// Records nest only a few levels deep, so deeper input is an error.
   private static final int MAX_DEPTH = 16;
@@ -55,7 +50,7 @@ public final class Json {
   /// Serializes a tree, a record or a list of records as one line of UTF-8.
   public static byte[] write(@Nullable Object value) {
     var bytes = new ByteArrayOutputStream();
-    write(value, ObjectWriteContext.empty(), new OutputStreamWriter(bytes, StandardCharsets.UTF_8));
+    JsonMappers.CLIENT.writeValue(new OutputStreamWriter(bytes, StandardCharsets.UTF_8), value);
     return bytes.toByteArray();
   }
 
@@ -67,62 +62,10 @@ public final class Json {
   /// Serializes a value for display: one field per line, indented by two spaces.
   public static String writePretty(@Nullable Object value) {
     var indenter = new DefaultIndenter("  ", "\n");
-    var printer =
-        new DefaultPrettyPrinter().withObjectIndenter(indenter).withArrayIndenter(indenter);
-    var text = new StringWriter();
-    write(
-        value,
-        new ObjectWriteContext.Base() {
-          @Override
-          public tools.jackson.core.PrettyPrinter getPrettyPrinter() {
-            return printer.createInstance();
-          }
-
-          @Override
-          public boolean hasPrettyPrinter() {
-            return true;
-          }
-        },
-        text);
-    return text.toString();
-  }
-
-  private static void write(@Nullable Object value, ObjectWriteContext context, Writer to) {
-    try (var out = FACTORY.createGenerator(context, to)) {
-      write(out, value);
-    }
-  }
-
-  /// Streams the value: trees are not copied, and records in a list are converted one at a time.
-  private static void write(JsonGenerator out, @Nullable Object value) {
-    switch (value) {
-      case null -> out.writeNull();
-      case String string -> out.writeString(string);
-      case Boolean bool -> out.writeBoolean(bool);
-      case Double number -> out.writeNumber(number);
-      case BigInteger number -> out.writeNumber(number);
-      case Number number -> out.writeNumber(number.longValue());
-      case Collection<?> items -> {
-        out.writeStartArray();
-        items.forEach(item -> write(out, item));
-        out.writeEndArray();
-      }
-      case Map<?, ?> map -> {
-        out.writeStartObject();
-        map.forEach((name, item) -> {
-          out.writeName(name.toString());
-          write(out, item);
-        });
-        out.writeEndObject();
-      }
-      default -> {
-        var tree = JsonRecordMapper.toTree(value);
-        if (value.equals(tree)) {
-          throw new IllegalArgumentException("cannot serialize " + value.getClass());
-        }
-        write(out, tree);
-      }
-    }
+    return JsonMappers.CLIENT
+        .writer()
+        .with(new DefaultPrettyPrinter().withObjectIndenter(indenter).withArrayIndenter(indenter))
+        .writeValueAsString(value);
   }
 
   /// Parses exactly one JSON value from a request or response body. Only UTF-8 is accepted.

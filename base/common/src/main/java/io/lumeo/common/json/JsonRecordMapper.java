@@ -1,39 +1,26 @@
 package io.lumeo.common.json;
 
-import io.lumeo.problem.SerializationProxy;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.RecordComponent;
-import java.nio.file.Path;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectReader;
 
-/// The object mapper: binds records to and from the trees of [Json], by reflection. Journals,
-/// stored state, API bodies and command output all use it, so a new record needs no mapping code.
+/// Binds records to and from the trees of [Json], with Jackson. Journals, stored state, API bodies
+/// and command output all use it, so a new record needs no mapping code.
 ///
 /// | Java | JSON |
 /// | --- | --- |
 /// | record | an object with a field for each component |
 /// | record of a sealed interface | the same, with `"type": "extend-volume"` first |
-/// | a type with a [SerializationProxy] | that record |
-/// | [Flatten] component | its fields, in the enclosing object |
-/// | component with [JsonFields] | the fields of its [SerializationProxy], in the enclosing object |
 /// | enum | its [#enumName] |
 /// | `Instant`, `LocalDate`, `Duration` | ISO 8601 text |
 /// | `Path` | text |
-/// | `List`, `Set`, `SortedSet` | an array |
-/// | `Map`, `SortedMap`, with string keys | an object |
 /// | `@Nullable`, `Optional` | the value or null |
 ///
 /// Unknown fields are rejected: a mistyped option that is quietly ignored is how volumes get the
@@ -46,65 +33,25 @@ public final class JsonRecordMapper {
   private static final Instant MIN_INSTANT = Instant.parse("0001-01-01T00:00:00Z");
   private static final Instant MAX_INSTANT = Instant.parse("9999-12-31T00:00:00Z");
 
-  private static final ClassValue<Class<?>> SERIALIZED_TYPES =
-      new ClassValue<>() {
-        @Override
-        protected Class<?> computeValue(Class<?> type) {
-          return typeArgument(type, SerializationProxy.Source.class);
-        }
-      };
-
   private JsonRecordMapper() {}
 
   /// Converts a value to a JSON tree.
   public static @Nullable Object toTree(@Nullable Object value) {
-    return switch (value) {
-      case null -> null;
-      case String _, Number _, Boolean _ -> value;
-      case SerializationProxy.Source<?> source -> fields(source.toProxy());
-      case Record item -> fields(item);
-      case Map<?, ?> map -> {
-        var tree = new LinkedHashMap<String, @Nullable Object>();
-        map.forEach((name, item) -> tree.put(name.toString(), toTree(item)));
-        yield tree;
-      }
-      case Collection<?> items ->
-          items.isEmpty() ? List.of() : items.stream().map(JsonRecordMapper::toTree).toList();
-      case Optional<?> optional -> optional.isPresent() ? toTree(optional.get()) : null;
-      case Enum<?> constant -> enumName(constant);
-      case Instant instant -> instant.toString();
-      case LocalDate _, Duration _, Path _ -> value.toString();
-      default -> value;
-    };
+    return JsonMappers.CLIENT.convertValue(value, Object.class);
   }
 
   /// Converts a record to a mutable map of its fields.
+  @SuppressWarnings("unchecked") // the keys of a JSON object are strings
   public static Map<String, @Nullable Object> fields(Record item) {
-    var type = RecordReflectionCache.of(item.getClass());
-    var tree = new LinkedHashMap<String, @Nullable Object>();
-    type.typeName().ifPresent(name -> tree.put(TYPE, name));
-    for (var component : type.componentList()) {
-      var factory = component.formFactory();
-      if (factory != null) {
-        tree.putAll(fields(component.formIn(item, factory)));
-        continue;
-      }
-      var value = component.valueIn(item);
-      if (component.isFlattened()) {
-        tree.putAll(fields((Record) Objects.requireNonNull(value)));
-      } else if (value != null || !component.declaration().isAnnotationPresent(OmitIfNull.class)) {
-        tree.put(component.name(), toTree(value));
-      }
-    }
-    return tree;
+    return (Map<String, @Nullable Object>) JsonMappers.CLIENT.convertValue(item, Object.class);
   }
 
-  /// Binds client input to a record or a sealed interface. Omitted [optional][#isOptional] fields
-  /// become null or empty.
+  /// Binds client input to a record or a sealed interface. Omitted [optional][JsonTypes#isOptional]
+  /// fields become null or empty.
   ///
   /// @throws InvalidJsonException if a field is missing, unknown or of the wrong type
   public static <T> T fromTree(@Nullable Object tree, Class<T> type) throws InvalidJsonException {
-    return type.cast(JsonRecordReader.LENIENT.readObject(tree, type));
+    return bind(tree, type, JsonMappers.CLIENT.readerFor(type));
   }
 
   /// Like [#fromTree], but skips unknown fields, which a later release may have written.
@@ -112,7 +59,8 @@ public final class JsonRecordMapper {
   /// @throws InvalidJsonException if a field is missing or of the wrong type
   public static <T> T fromTreeOfAnyRelease(@Nullable Object tree, Class<T> type)
       throws InvalidJsonException {
-    return type.cast(new JsonRecordReader(false, Object.class, true).readObject(tree, type));
+    var reader = JsonMappers.CLIENT.readerFor(type);
+    return bind(tree, type, reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
   }
 
   /// Like [#fromTree], for an array.
@@ -122,7 +70,7 @@ public final class JsonRecordMapper {
       throws InvalidJsonException {
     if (!(tree instanceof List<?> items)) {
       throw new InvalidJsonException(
-          "expected a JSON array, not " + JsonRecordReader.describeValue(tree));
+          "expected a JSON array, not " + BindingFailure.describeValue(tree));
     }
     var list = new ArrayList<T>(items.size());
     for (var item : items) {
@@ -131,26 +79,35 @@ public final class JsonRecordMapper {
     return list;
   }
 
-  /// Binds data that Lumeo itself has stored. Every field is required: a journal that has lost a
-  /// list of preconditions is damaged, and must not be read as having none.
+  /// Binds data that Lumeo itself has stored. Every field that is always written is required: a
+  /// journal that has lost a list of preconditions is damaged, and must not be read as having none.
   ///
+  /// @param typeArguments those of a generic record
   /// @throws InvalidJsonException if a field is missing, unknown or of the wrong type
-  public static <T> T fromStoredTree(@Nullable Object tree, Class<T> type)
-      throws InvalidJsonException {
-    return type.cast(new JsonRecordReader(true, Object.class).readObject(tree, type));
+  public static <T> T fromStoredTree(
+      @Nullable Object tree, Class<T> type, Class<?>... typeArguments) throws InvalidJsonException {
+    var types = JsonMappers.STORED.getTypeFactory();
+    return bind(
+        tree,
+        type,
+        JsonMappers.STORED.readerFor(types.constructParametricType(type, typeArguments)));
   }
 
-  /// Creates a record from a value for each of its components.
-  ///
-  /// @throws IllegalArgumentException if a value is of another type, or the record refuses it
-  public static <T extends Record> T create(
-      Class<T> type, Function<RecordComponent, @Nullable Object> values) {
-    var shape = RecordReflectionCache.of(type);
-    return type.cast(
-        shape.construct(
-            shape.components().values().stream()
-                .map(part -> values.apply(part.declaration()))
-                .toArray()));
+  private static <T> T bind(@Nullable Object tree, Class<T> type, ObjectReader reader)
+      throws InvalidJsonException {
+    if (!(tree instanceof Map<?, ?> fields)) {
+      throw new InvalidJsonException(
+          "expected a JSON object, not " + BindingFailure.describeValue(tree));
+    }
+    try {
+      return type.cast(reader.readValue(JsonMappers.CLIENT.writeValueIntoBuffer(fields)));
+    } catch (JacksonException failure) {
+      throw BindingFailure.describe(
+          failure,
+          fields,
+          type,
+          reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+    }
   }
 
   /// The external name of an enum constant: `OUT_OF_DATA_SPACE` is `out-of-data-space`.
@@ -165,88 +122,17 @@ public final class JsonRecordMapper {
   /// @throws InvalidJsonException if the text is malformed or out of range
   public static Instant parseInstant(String name, String text) throws InvalidJsonException {
     try {
-      var instant = Instant.parse(text);
-      if (!instant.isBefore(MIN_INSTANT) && !instant.isAfter(MAX_INSTANT)) {
-        return instant;
-      }
+      return boundedInstant(text);
     } catch (DateTimeException _) {
-      // Rejected below with the same message.
+      throw BindingFailure.malformed(name, text, Instant.class);
     }
-    throw new InvalidJsonException(
-        "%s must be a time such as 2026-01-31T12:00:00Z, not '%s'".formatted(name, text));
   }
 
-  // Introspection for schema generators, such as OpenAPI
-
-  /// The type whose structure a type has in JSON: its [SerializationProxy], or itself.
-  public static Class<?> serializedType(Class<?> type) {
-    return SERIALIZED_TYPES.get(type);
-  }
-
-  /// The name of a type in schemas. A [SerializationProxy] has that of its value's type.
-  public static String schemaName(Class<?> type) {
-    return typeArgument(type, SerializationProxy.class).getSimpleName();
-  }
-
-  /// The records that a sealed interface permits, also through sealed interfaces below it.
-  public static List<Class<?>> subtypes(Class<?> sealed) {
-    var records = new ArrayList<Class<?>>();
-    for (var permitted : sealed.getPermittedSubclasses()) {
-      records.addAll(permitted.isSealed() ? subtypes(permitted) : List.of(permitted));
+  static Instant boundedInstant(String text) {
+    var instant = Instant.parse(text);
+    if (instant.isBefore(MIN_INSTANT) || instant.isAfter(MAX_INSTANT)) {
+      throw new DateTimeException(text + " is out of range");
     }
-    return records;
-  }
-
-  /// The [#subtypes] of a sealed interface, followed by its [FormerSubtypes].
-  public static List<Class<?>> readableSubtypes(Class<?> sealed) {
-    var all = new ArrayList<>(subtypes(sealed));
-    var former = sealed.getAnnotation(FormerSubtypes.class);
-    if (former != null) {
-      all.addAll(subtypes(former.value()));
-    }
-    return all;
-  }
-
-  /// The components that become the fields of a record's object, with those that have [Flatten] or
-  /// [JsonFields] replaced by their own.
-  public static List<RecordComponent> fieldComponents(Class<?> record) {
-    var all = new ArrayList<RecordComponent>();
-    for (var component : record.getRecordComponents()) {
-      var form = component.getAnnotation(JsonFields.class);
-      if (form != null) {
-        all.addAll(fieldComponents(form.value()));
-      } else if (component.isAnnotationPresent(Flatten.class)) {
-        all.addAll(fieldComponents(component.getType()));
-      } else {
-        all.add(component);
-      }
-    }
-    return all;
-  }
-
-  /// The value of [#TYPE] for a record; empty if it implements no sealed interface.
-  public static Optional<String> typeName(Class<?> record) {
-    return RecordReflectionCache.of(record).typeName();
-  }
-
-  /// Whether the field may be null in JSON.
-  public static boolean isNullable(RecordComponent component) {
-    return component.getType() == Optional.class
-        || component.getAnnotatedType().isAnnotationPresent(Nullable.class);
-  }
-
-  /// Whether a client may omit the field.
-  public static boolean isOptional(RecordComponent component) {
-    return isNullable(component) || Collection.class.isAssignableFrom(component.getType());
-  }
-
-  /// The argument with which `type` implements a generic interface; `type` if it does not.
-  private static Class<?> typeArgument(Class<?> type, Class<?> generic) {
-    for (var implemented : type.getGenericInterfaces()) {
-      if (implemented instanceof ParameterizedType it && it.getRawType() == generic) {
-        return (Class<?>) it.getActualTypeArguments()[0];
-      }
-    }
-    return type;
+    return instant;
   }
 }

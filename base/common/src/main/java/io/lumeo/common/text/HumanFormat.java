@@ -3,6 +3,9 @@ package io.lumeo.common.text;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -110,5 +113,11 @@ public final class HumanFormat {
   /// Quotes the text as one shell argument, if necessary.
   public static String shellQuote(String word) {
     return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
+  /// A time in the machine's zone, to the minute: `2027-01-17 14:05 CET`.
+  public static String localTime(Instant time) {
+    return DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm z", Locale.ROOT)
+        .format(time.atZone(ZoneId.systemDefault()));
   }
 }

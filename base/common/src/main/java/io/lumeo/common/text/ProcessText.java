@@ -19,7 +19,7 @@ public final class ProcessText {
 
   /// Returns whether the JVM uses UTF-8 for file names, arguments and variables. That depends on
   /// the locale at its start; no option changes it.
-  public static boolean isUtf8() {
+  private static boolean isUtf8() {
     return UTF_8.name().equals(System.getProperty("sun.jnu.encoding"));
   }
 
@@ -92,7 +92,7 @@ public final class ProcessText {
     return new UndecodableTextException(
         isUtf8()
             ? "%s is not valid UTF-8; %s".formatted(what, remedy)
-            : "cannot decode %s, because the locale C.UTF-8 is missing; install the package libc-bin or glibc-common"
+            : "cannot decode %s, because the locale C.UTF-8 is missing or not set; install the package libc-bin or glibc-common, and set LC_ALL=C.UTF-8"
                 .formatted(what));
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.common.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.problem.SerializationProxy;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.lang.reflect.RecordComponent;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +19,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicStampedReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,6 +129,12 @@ class JsonRecordMapperTest {
           """
           {"name":"v","size":1}                  | unknown field 'size'; expected one of name, sizeBytes
           {"name":"v","type":"bed"}              | unknown field 'type'
+          {"nmae":"v"}                           | unknown field 'nmae'
+          {"name":"v","soil":0}                  | field 'soil' must be a string, not an integer
+          {"name":"v","soil":""}                 | field 'soil' must be one of
+          {"name":"v","sizeBytes":""}            | field 'sizeBytes' must be an integer, not a string
+          {"name":"v","sizeBytes":"1"}           | field 'sizeBytes' must be an integer, not a string
+          {"name":"v","watered":1}               | field 'watered' must be a string, not an integer
           {"sizeBytes":1}                        | field 'name' is missing
           {"name":null}                          | field 'name' is missing
           {"name":1}                             | field 'name' must be a string, not an integer
@@ -143,7 +150,7 @@ class JsonRecordMapperTest {
           {"name":"v","plants":[true]}           | must be an object, not true or false
           {"name":"v","plants":[{}]}             | field 'type' is missing
           {"name":"v","plants":[{"type":"java.io.File"}]} | unknown type 'java.io.File'; expected one of grass, apple-tree
-          {"name":"v","tree":{"type":"grass"}}   | must be one of apple-tree, not 'grass'
+          {"name":"v","tree":{"type":"grass"}}   | unknown type 'grass'; expected one of apple-tree
           {"name":"v","tree":{"years":4294967296}} | field 'years' must be an integer
           []                                     | expected a JSON object, not an array
           null                                   | expected a JSON object, not null
@@ -160,9 +167,7 @@ class JsonRecordMapperTest {
 
   record Dimensions(int width, @Nullable Integer height) {}
 
-  record Box(String name, @Flatten Dimensions dimensions, boolean isOpen) {}
-
-  record Ambiguous(int width, @Flatten Dimensions dimensions) {}
+  record Box(String name, @JsonUnwrapped Dimensions dimensions, boolean isOpen) {}
 
   @Test
   void flattenedComponentsBecomeFieldsOfTheEnclosingObject() {
@@ -170,52 +175,27 @@ class JsonRecordMapperTest {
 
     assertThat(fields.keySet()).containsExactly("name", "width", "height", "isOpen");
     assertThat(fields).containsEntry("width", 2).containsEntry("height", null);
-    assertThat(JsonRecordMapper.fieldComponents(Box.class))
+    assertThat(JsonTypes.fieldComponents(Box.class))
         .map(RecordComponent::getName)
         .containsExactlyElementsOf(fields.keySet());
   }
 
   @Test
-  void aFlattenedFieldCannotHideAnother() {
-    assertThatThrownBy(() -> JsonRecordMapper.fields(new Ambiguous(1, new Dimensions(2, 3))))
-        .hasMessageContaining("two fields of one name");
-  }
+  void anUnwrappedComponentIsReadAsStrictlyAsAnyOther() throws Exception {
+    var box = new Box("a", new Dimensions(2, null), true);
 
-  @FormerSubtypes(FormerPause.class)
-  sealed interface Pause {}
-
-  record Sleep(@JsonFields(Seconds.class) Duration time) implements Pause {}
-
-  record Seconds(long seconds) implements SerializationProxy<Duration> {
-    static Seconds of(Duration value) {
-      return new Seconds(value.toSeconds());
-    }
-
-    @Override
-    public Duration resolve() {
-      return Duration.ofSeconds(seconds);
-    }
-  }
-
-  sealed interface FormerPause extends SerializationProxy<Pause> {}
-
-  record Skip() implements FormerPause {
-    @Override
-    public Pause resolve() {
-      return new Sleep(Duration.ZERO);
-    }
+    assertThat(JsonRecordMapper.fromStoredTree(Json.read(Json.write(box)), Box.class))
+        .isEqualTo(box);
+    assertThatThrownBy(
+            () -> JsonRecordMapper.fromTree(read("{\"name\":\"a\",\"isOpen\":true}"), Box.class))
+        .hasMessageContaining("field 'width' is missing");
+    assertThatThrownBy(() -> JsonRecordMapper.fromTree(read("{\"widht\":2}"), Box.class))
+        .hasMessage("unknown field 'widht'; expected one of name, width, height, isOpen");
   }
 
   @Test
-  void formsKeepTheFieldsAndSubtypesOfAnEarlierModel() throws InvalidJsonException {
-    var sleep = new Sleep(Duration.ofMinutes(1));
-    var tree = Map.of("type", "sleep", "seconds", 60L);
-    assertThat(JsonRecordMapper.toTree(sleep)).isEqualTo(tree);
-    assertThat(JsonRecordMapper.fromStoredTree(tree, Pause.class)).isEqualTo(sleep);
-    assertThat(JsonRecordMapper.fromTree(Map.of("type", "skip"), Pause.class))
-        .isEqualTo(new Sleep(Duration.ZERO));
-    assertThatThrownBy(
-            () -> JsonRecordMapper.fromTree(Map.of("type", "sleep", "time", "PT1M"), Pause.class))
-        .hasMessage("unknown field 'time'; expected one of seconds");
+  void anObjectThatIsNoRecordIsNotWritten() {
+    assertThatThrownBy(() -> Json.write(new AtomicStampedReference<>("secret", 1)))
+        .hasMessageContaining("No serializer");
   }
 }

@@ -2,37 +2,59 @@ package io.lumeo.common.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
-import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvFileSource;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class UnitFormatTest {
 
   @ParameterizedTest
-  @CsvSource({
-    "512, B, 512",
-    "1.5, K, 1536",
-    "1, GB, 1073741824",
-    "1, Gi, 1073741824",
-    "2, GiB, 2147483648",
-    "7, E, 8070450532247928832"
-  })
-  void unitsAreBinary(BigDecimal number, String unit, long bytes) {
-    assertThat(UnitFormat.toBytes(number, unit)).hasValue(bytes);
+  @CsvFileSource(resources = "typed-sizes.txt", delimiter = '|', numLinesToSkip = 1)
+  void aSizeIsReadAsTypedOrRefused(String typed, @Nullable Long bytes) {
+    if (bytes == null) {
+      assertThatThrownBy(() -> UnitFormat.parseSize(typed)).hasMessageStartingWith("'" + typed);
+    } else {
+      assertThat(UnitFormat.parseSize(typed)).isEqualTo(bytes);
+    }
   }
 
   @Test
-  void anUnknownUnitIsLeftToTheCaller() {
-    assertThat(UnitFormat.toBytes(BigDecimal.ONE, "XiB")).isEmpty();
+  void everySizeThatIsShownCanBeTyped() {
+    for (long bytes :
+        new Random(1).longs(2000, 1, Long.MAX_VALUE).map(n -> n >> n % 62).toArray()) {
+      var shown = HumanFormat.bytes(bytes);
+      assertThat(UnitFormat.parseSize(shown)).as(shown).isCloseTo(bytes, withinPercentage(1));
+      assertThat(UnitFormat.parseRate(shown + "/s")).isEqualTo(UnitFormat.parseSize(shown));
+    }
   }
 
   @ParameterizedTest
-  @CsvSource({"0.3, K, not a whole number", "8, EiB, too large"})
-  void rejectsAmbiguousSizes(BigDecimal number, String unit, String why) {
-    assertThatThrownBy(() -> UnitFormat.toBytes(number, unit)).hasMessageContaining(why);
+  @ValueSource(strings = {"100Mb/s", "100 Mbit/s", "100Mbps", "1gbit"})
+  void aRateInBitsIsRefused(String typed) {
+    assertThatThrownBy(() -> UnitFormat.parseRate(typed)).hasMessageContaining("is in bits");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "30", "6M", "1.5h", "-1d", "1d x", "d", "101y"})
+  void aMalformedDurationIsRefused(String typed) {
+    assertThatThrownBy(() -> UnitFormat.parseDuration(typed))
+        .isInstanceOf(InvalidQuantityException.class);
+  }
+
+  @Test
+  void aRetentionSaysWhetherItMeansMinutesOrMonths() {
+    assertThatThrownBy(() -> UnitFormat.parseRetention("6m"))
+        .hasMessage("'6m' is ambiguous; write 6min for minutes, or 6mo for months");
+    assertThatThrownBy(() -> UnitFormat.parseRetention("1y6m")).hasMessageContaining("ambiguous");
+    assertThat(UnitFormat.parseRetention("1h30m")).hasMinutes(90);
+    assertThat(UnitFormat.parseRetention("6min")).hasMinutes(6);
   }
 
   @ParameterizedTest
@@ -47,7 +69,9 @@ class UnitFormatTest {
     "0s, PT0S, 0s",
     "1h30m, PT90M, 90m",
     "1d1h, PT25H, 25h",
-    "2w, P14D, 14d"
+    "2w, P14D, 14d",
+    "6mo, P180D, 180d",
+    "1 year 2 days, P367D, 367d"
   })
   void aDurationIsReadInPartsAndWrittenInOne(String typed, Duration duration, String written) {
     assertThat(UnitFormat.parseDuration(typed)).isEqualTo(duration);

@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRuleUpdate;
+import io.lumeo.common.text.InvalidQuantityException;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestContext;
@@ -42,7 +43,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
           rule.redundancy().replicas(),
           rule.redundancy().counts().minReplicas(),
           erasureCoding == null ? "none" : erasureCoding.data() + "+" + erasureCoding.parity(),
-          erasureCoding == null ? null : text(erasureCoding.after()),
+          erasureCoding == null ? null : UnitFormat.format(erasureCoding.after()),
           erasureCoding == null ? null : erasureCoding.minFileBytes());
     }
   }
@@ -147,14 +148,19 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
     if (text == null) {
       return null;
     }
-    if (!text.matches(FOREVER + "|(\\d{1,9}(ms|[smhdw])){1,6}")) {
-      throw new ClusterException(
-          Code.INVALID, "'%s' must be a duration such as 0s, 90m, 30d or forever".formatted(name));
+    try {
+      if (text.equals(FOREVER)) {
+        return DirectoryStorageRule.FOREVER;
+      }
+      return name.startsWith("keep_")
+          ? UnitFormat.parseRetention(text)
+          : UnitFormat.parseDuration(text);
+    } catch (InvalidQuantityException e) {
+      throw new ClusterException(Code.INVALID, "'%s' %s".formatted(name, e.problem()));
     }
-    return text.equals(FOREVER) ? DirectoryStorageRule.FOREVER : UnitFormat.parseDuration(text);
   }
 
   private static String text(Duration time) {
-    return time.equals(DirectoryStorageRule.FOREVER) ? FOREVER : UnitFormat.format(time);
+    return time.equals(DirectoryStorageRule.FOREVER) ? FOREVER : UnitFormat.formatRetention(time);
   }
 }

@@ -214,7 +214,7 @@ public final class FileMetadataRoutes {
       throw new ClusterException(
           Code.FAILED,
           "cannot transfer file data: no gateway is running",
-          RemedyAction.UPLOAD_FILE.of().withInstruction("start a gateway, or use '{command}'"));
+          RemedyAction.UPLOAD_FILE.of("").withInstruction("start a gateway, or use '{command}'"));
     }
     var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));
     var scheme =

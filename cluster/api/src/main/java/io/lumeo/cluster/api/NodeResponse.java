@@ -1,11 +1,13 @@
 package io.lumeo.cluster.api;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.common.json.OmitIfNull;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +43,7 @@ record NodeResponse(
       int chunkCount,
       ClusterStatus.SpaceUsage space,
       List<DatanodeStatus.DiskStatus> disks,
-      @OmitIfNull DatanodeStatus.@Nullable TierUsage performanceTier,
+      @JsonInclude(NON_NULL) DatanodeStatus.@Nullable TierUsage performanceTier,
       boolean throttled) {}
 
   static List<NodeResponse> all(ClusterStatus status) {

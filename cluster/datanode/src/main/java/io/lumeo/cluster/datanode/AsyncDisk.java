@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.ExtentStore;
@@ -179,7 +180,7 @@ final class AsyncDisk {
     if (failure != null) {
       return failedFuture(offlineError());
     } else if (upTo <= flushedChanges) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     } else if (flushing == null) {
       return beginFlush(new CompletableFuture<>());
     } else if (upTo <= flushingChanges) {
@@ -209,8 +210,8 @@ final class AsyncDisk {
   CompletableFuture<Ack> stop() {
     stopping = true;
     completeIfDrained();
-    return drained.thenCompose(_ ->
-        isOnline() ? loop.runBlocking(() -> flushStore(disk.store())) : FutureCombinators.done());
+    return drained.thenCompose(
+        _ -> isOnline() ? loop.runBlocking(() -> flushStore(disk.store())) : ClusterFutures.done());
   }
 
   void onHeartbeat() {
@@ -245,14 +246,14 @@ final class AsyncDisk {
     if (cause.code() != Code.UNREACHABLE) { // else the datanode is being stopped
       takeOffline(String.valueOf(cause.getMessage()));
     }
-    return FutureCombinators.done();
+    return ClusterFutures.done();
   }
 
   private CompletableFuture<Ack> beginFlush(CompletableFuture<Ack> result) {
     flushing = result;
     flushingChanges = changes;
     loop.onComplete(
-        FutureCombinators.begin(() -> run(this::flushStore)),
+        ClusterFutures.begin(() -> run(this::flushStore)),
         done -> {
           flushedChanges = flushingChanges;
           endFlush();
@@ -295,7 +296,7 @@ final class AsyncDisk {
         loop.runBlocking(() -> invoke(call)).whenComplete((_, _) -> onCallFinished(number, began)),
         ran::complete,
         ran::completeExceptionally);
-    return FutureCombinators.recover(ran, this::onCallFailed)
+    return ClusterFutures.recover(ran, this::onCallFailed)
         .whenComplete((_, _) -> completeIfDrained())
         .thenCompose(value -> isOnline() ? completedFuture(value) : failedFuture(offlineError()));
   }

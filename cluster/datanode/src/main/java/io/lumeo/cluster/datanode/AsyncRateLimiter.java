@@ -2,6 +2,7 @@ package io.lumeo.cluster.datanode;
 
 import io.lumeo.block.TokenBucket;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -40,7 +41,7 @@ final class AsyncRateLimiter {
   CompletableFuture<Ack> acquire(long bytes) {
     long wait = bucket.reserve(bytes, loop.nanos());
     if (wait == 0) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     }
     var granted = new CompletableFuture<Ack>();
     Runnable end =

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.datanode;
 
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -29,11 +30,11 @@ final class AsyncTaskQueue {
   }
 
   /// Starts `step` when a slot is free. The step holds the slot until it completes.
-  <T> CompletableFuture<T> submit(FutureCombinators.AsyncSupplier<T> step) {
+  <T> CompletableFuture<T> submit(ClusterFutures.AsyncSupplier<T> step) {
     return submit(NO_VOLUME, step);
   }
 
-  <T> CompletableFuture<T> submit(long volume, FutureCombinators.AsyncSupplier<T> step) {
+  <T> CompletableFuture<T> submit(long volume, ClusterFutures.AsyncSupplier<T> step) {
     var result = new CompletableFuture<T>();
     updateWaitTime();
     waitingSteps++;
@@ -41,7 +42,7 @@ final class AsyncTaskQueue {
         .computeIfAbsent(volume, _ -> new ArrayDeque<>(1))
         .add(() ->
             loop.onComplete(
-                FutureCombinators.begin(step),
+                ClusterFutures.begin(step),
                 value -> {
                   result.complete(value);
                   release();

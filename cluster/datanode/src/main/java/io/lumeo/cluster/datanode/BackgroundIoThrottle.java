@@ -1,5 +1,6 @@
 package io.lumeo.cluster.datanode;
 
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -46,12 +47,12 @@ final class BackgroundIoThrottle {
   }
 
   /// Processes one block of a task at a lower priority than clients.
-  <T> CompletableFuture<T> run(Object task, FutureCombinators.AsyncSupplier<T> block) {
+  <T> CompletableFuture<T> run(Object task, ClusterFutures.AsyncSupplier<T> block) {
     return run(task, 1, block);
   }
 
   /// Runs a step of so many blocks at a lower priority than clients.
-  <T> CompletableFuture<T> run(Object task, int blocks, FutureCombinators.AsyncSupplier<T> step) {
+  <T> CompletableFuture<T> run(Object task, int blocks, ClusterFutures.AsyncSupplier<T> step) {
     return runIn(
         yielding,
         task,
@@ -64,17 +65,17 @@ final class BackgroundIoThrottle {
 
   /// Runs a step of so many blocks at the same priority as clients.
   <T> CompletableFuture<T> runUrgently(
-      Object task, int blocks, FutureCombinators.AsyncSupplier<T> step) {
+      Object task, int blocks, ClusterFutures.AsyncSupplier<T> step) {
     return runIn(urgent, task, blocks, step);
   }
 
   private <T> CompletableFuture<T> runIn(
-      FlowControlWindow window, Object task, int blocks, FutureCombinators.AsyncSupplier<T> step) {
+      FlowControlWindow window, Object task, int blocks, ClusterFutures.AsyncSupplier<T> step) {
     var turn = new CompletableFuture<FlowControlWindow.Permit>();
     long bytes = (long) blocks * blockBytes;
     window.whenOpen(task, loop.nanos(), () -> turn.complete(window.acquire(task, bytes)));
     return turn.thenCompose(
-        permit -> FutureCombinators.begin(step).whenComplete((_, _) -> permit.release()));
+        permit -> ClusterFutures.begin(step).whenComplete((_, _) -> permit.release()));
   }
 
   private <T> CompletableFuture<T> pauseIfServing(long beganNanos, T value) {

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -246,12 +247,12 @@ public final class Datanode implements RpcHandler {
   ///
   /// @return fails if a flush does
   public CompletableFuture<Ack> stop() {
-    return FutureCombinators.done()
+    return ClusterFutures.done()
         .thenComposeAsync(
             _ -> {
               stopped = true;
               table.present().forEach(replica -> replica.fence(stoppingError()));
-              return FutureCombinators.mapConcurrently(table.disks(), AsyncDisk::stop);
+              return ClusterFutures.mapConcurrently(table.disks(), AsyncDisk::stop);
             },
             loop)
         .thenApply(_ -> Ack.OK);
@@ -335,7 +336,7 @@ public final class Datanode implements RpcHandler {
   /// Empties the write-ahead log of each online disk and releases freed space.
   public CompletableFuture<DatanodeStatus> checkpoint() {
     var working = table.disks().stream().filter(AsyncDisk::isOnline).toList();
-    return FutureCombinators.mapConcurrently(working, disk -> disk.apply(ExtentStore::checkpoint))
+    return ClusterFutures.mapConcurrently(working, disk -> disk.apply(ExtentStore::checkpoint))
         .thenApply(_ -> status());
   }
 
@@ -426,7 +427,7 @@ public final class Datanode implements RpcHandler {
       case Scrub scrub -> completedFuture(scrubber.scrub(scrub));
       case Ping(var other) ->
           other == null
-              ? FutureCombinators.done()
+              ? ClusterFutures.done()
               : network.call(other, new Ping(null), settings.timings().heartbeat());
     };
   }
@@ -447,7 +448,7 @@ public final class Datanode implements RpcHandler {
     }
     var stored =
         check.marker() <= markers.marker()
-            ? FutureCombinators.done()
+            ? ClusterFutures.done()
             : loop.runBlocking(() -> {
               markers.raise(check.marker());
               return Ack.OK;
@@ -469,7 +470,7 @@ public final class Datanode implements RpcHandler {
   }
 
   private <T> CompletableFuture<T> withMetrics(
-      FutureCombinators.AsyncSupplier<T> request, long read, long written) throws ClusterException {
+      ClusterFutures.AsyncSupplier<T> request, long read, long written) throws ClusterException {
     background.onClientRequest();
     long began = loop.nanos();
     return request

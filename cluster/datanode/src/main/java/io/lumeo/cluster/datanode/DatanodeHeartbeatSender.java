@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.InspectReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.ListReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
@@ -100,7 +101,7 @@ final class DatanodeHeartbeatSender {
 
   CompletableFuture<ReplicaReportPage> list(ListReplicas request) {
     long since = request.sinceVersion();
-    return FutureCombinators.then(
+    return ClusterFutures.then(
         counts.refresh(),
         _ -> {
           if (request.incarnation() != incarnation

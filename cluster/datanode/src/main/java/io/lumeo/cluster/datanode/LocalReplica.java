@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.ChangeCursor;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
@@ -144,7 +145,7 @@ final class LocalReplica {
   /// Reads, and retries if the replica moved to another disk meanwhile.
   <T> CompletableFuture<T> read(AsyncDisk.StoreCall<T> call) {
     var from = disk();
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         from.read(volume(), call),
         failure -> from.equals(disk) ? failedFuture(failure) : read(call));
   }

@@ -2,6 +2,7 @@ package io.lumeo.cluster.datanode;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
@@ -41,7 +42,7 @@ final class ReplicaBlockCounter {
   CompletableFuture<Ack> refresh() {
     return batches.submit(() -> {
       var due = table.takeUncounted(BATCH_SIZE);
-      return FutureCombinators.mapConcurrently(table.disks(), disk -> count(disk, due))
+      return ClusterFutures.mapConcurrently(table.disks(), disk -> count(disk, due))
           .thenApply(_ -> Ack.OK);
     });
   }
@@ -49,7 +50,7 @@ final class ReplicaBlockCounter {
   /// Recomputes the counts that are stale now, however many.
   CompletableFuture<Ack> refreshAll() {
     var rounds = IntStream.range(0, Math.ceilDiv(table.uncountedReplicas(), BATCH_SIZE) + 1);
-    return FutureCombinators.forEachSequentially(rounds.iterator(), _ -> refresh());
+    return ClusterFutures.forEachSequentially(rounds.iterator(), _ -> refresh());
   }
 
   /// Recomputes all stale counts, unless that is already in progress.
@@ -94,7 +95,7 @@ final class ReplicaBlockCounter {
             .map(replica -> new CountTask(replica, olderRelatives(replica), dependents(replica)))
             .toList();
     if (counts.isEmpty()) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     }
     CompletableFuture<List<Optional<BlockUsage>>> counted =
         disk.read(store -> {
@@ -104,7 +105,7 @@ final class ReplicaBlockCounter {
           }
           return blocks;
         });
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         counted.thenApply(blocks -> {
           for (int i = 0; i < blocks.size(); i++) {
             var replica = counts.get(i).replica();
@@ -113,7 +114,7 @@ final class ReplicaBlockCounter {
           return Ack.OK;
         }),
         _ ->
-            FutureCombinators
+            ClusterFutures
                 .done()); // the disk is offline or stopped, so its replicas are not reported
   }
 

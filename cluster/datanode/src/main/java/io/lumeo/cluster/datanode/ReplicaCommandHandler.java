@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.DeleteReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
@@ -33,7 +34,7 @@ final class ReplicaCommandHandler {
   }
 
   CompletableFuture<PrepareReply> prepare(PrepareReplicas request) {
-    return FutureCombinators.mapConcurrently(request.extents(), this::prepare)
+    return ClusterFutures.mapConcurrently(request.extents(), this::prepare)
         .thenApply(PrepareReply::new);
   }
 
@@ -42,7 +43,7 @@ final class ReplicaCommandHandler {
         request.pids(),
         replica ->
             replica.commandIndex() > request.commandIndex()
-                ? FutureCombinators.done()
+                ? ClusterFutures.done()
                 : table.delete(replica, request.commandIndex()));
   }
 
@@ -51,21 +52,21 @@ final class ReplicaCommandHandler {
         request.pids(),
         replica -> {
           if (!replica.isPresent() || replica.header().provisionIndex() > request.commandIndex()) {
-            return FutureCombinators.done();
+            return ClusterFutures.done();
           }
           var header =
               replica
                   .header()
                   .withProvisioning(request.thin(), request.pinned(), request.commandIndex());
           return header.equals(replica.header())
-              ? FutureCombinators.done()
+              ? ClusterFutures.done()
               : table.storeHeader(replica, header);
         });
   }
 
   private CompletableFuture<Ack> forEach(
-      List<Long> pids, FutureCombinators.AsyncFunction<LocalReplica, Ack> step) {
-    return FutureCombinators.mapConcurrently(
+      List<Long> pids, ClusterFutures.AsyncFunction<LocalReplica, Ack> step) {
+    return ClusterFutures.mapConcurrently(
             pids,
             pid -> {
               var replica = table.getOrCreate(pid);
@@ -85,7 +86,7 @@ final class ReplicaCommandHandler {
                         null,
                         replica.position,
                         replica.header().lastWriteIn(entry.base()))));
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         prepared,
         failure -> {
           LOG.log(
@@ -101,7 +102,7 @@ final class ReplicaCommandHandler {
       throws ClusterException {
     long generation = entry.generation();
     if (replica.commandIndex() == generation && replica.holds(generation)) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     } else if (replica.commandIndex() >= generation) {
       throw replica.supersededError(replica.commandIndex());
     }
@@ -136,14 +137,14 @@ final class ReplicaCommandHandler {
             .withState(ReplicaState.COMPLETE);
     // First delete any remains of an attempt that crashed.
     CompletableFuture<Ack> created =
-        FutureCombinators.then(
+        ClusterFutures.then(
             table.delete(replica, 0),
             _ ->
                 entry.origin() == 0
                     ? mover.createEmpty(replica, header)
                     : mover.createChild(replica, header, entry.origin(), entry.originGeneration()));
     // The failed disk may return with the replica, so a duplicate request must not create another.
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         created,
         ClusterException.Code.FAILED,
         failure ->

@@ -8,6 +8,7 @@ import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -78,7 +79,7 @@ final class ReplicaCopy {
         .thenCompose(mapped -> {
           inherited.or(mapped);
           mapped.andNot(pending);
-          return FutureCombinators.forEachSequentially(
+          return ClusterFutures.forEachSequentially(
               mapped.stream().iterator(),
               block ->
                   to.apply(store -> store.zero(pid, offset(block), geometry.blockBytes(), true)));
@@ -103,7 +104,7 @@ final class ReplicaCopy {
   }
 
   CompletableFuture<Ack> copyRemaining(ReplicaMover.BlockSupplier repair) {
-    return FutureCombinators.repeatWhile(
+    return ClusterFutures.repeatWhile(
         this::hasPendingBlocks, () -> copyStep(repair, unfinished.thin()).thenApply(_ -> Ack.OK));
   }
 
@@ -113,7 +114,7 @@ final class ReplicaCopy {
   /// @param before the value of [LocalReplica#changes] before them
   CompletableFuture<Ack> mirror(List<Mutation> applied, long before) {
     if (changes != before) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     }
     checkIsNotTheSource();
     var needed = new ArrayList<Mutation>();
@@ -138,13 +139,13 @@ final class ReplicaCopy {
               }
               return Ack.OK;
             });
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         mirrored.thenApply(done -> {
           needed.forEach(change -> ReplicaWriteSession.dataOf(change).release());
           changes = source.changes;
           return done;
         }),
-        _ -> FutureCombinators.done()); // the move ends at its next step
+        _ -> ClusterFutures.done()); // the move ends at its next step
   }
 
   /// Makes the copy durable and then gives it `header`, with its new lineage, which is returned.
@@ -164,12 +165,12 @@ final class ReplicaCopy {
   /// Deletes the copy, or takes its disk offline. Never fails.
   CompletableFuture<Ack> discard() {
     checkIsNotTheSource();
-    return FutureCombinators.recover(to.applyDurably(store -> store.delete(pid)), to::abandonAfter);
+    return ClusterFutures.recover(to.applyDurably(store -> store.delete(pid)), to::abandonAfter);
   }
 
   /// Discards the copy if `work` fails.
   <T> CompletableFuture<T> orDiscard(CompletableFuture<T> work) {
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         work, failure -> discard().thenCompose(_ -> failedFuture(failure)));
   }
 
@@ -197,9 +198,9 @@ final class ReplicaCopy {
   /// The blocks are read concurrently, so that a busy hard disk needs one seek for all.
   private CompletableFuture<Integer> copyStep(ReplicaMover.BlockSupplier repair, boolean thin) {
     var runs = nextRuns();
-    return FutureCombinators.mapConcurrently(runs, run -> read(run, repair))
+    return ClusterFutures.mapConcurrently(runs, run -> read(run, repair))
         .thenCompose(contents ->
-            FutureCombinators.forEachSequentially(
+            ClusterFutures.forEachSequentially(
                 IntStream.range(0, runs.size()).iterator(),
                 index -> write(runs.get(index), contents.get(index), thin)))
         .thenApply(_ -> runs.stream().mapToInt(BlockRun::count).sum());
@@ -221,7 +222,7 @@ final class ReplicaCopy {
   private CompletableFuture<Payload> read(BlockRun run, ReplicaMover.BlockSupplier repair) {
     var content = Payload.allocate(run.lengthBytes(geometry), 0);
     var bytes = content.segment();
-    return FutureCombinators.mapConcurrently(
+    return ClusterFutures.mapConcurrently(
             IntStream.range(0, run.count()).boxed().toList(),
             index ->
                 readBlock(
@@ -237,7 +238,7 @@ final class ReplicaCopy {
         source
             .read(store -> ExtentBlockReader.tryRead(store, source.pid, block, target))
             .thenCompose(intact -> intact ? completedFuture(true) : repair.read(block, target));
-    return FutureCombinators.then(
+    return ClusterFutures.then(
         read,
         intact -> {
           from.activity().onCompleted(geometry.blockBytes());
@@ -245,7 +246,7 @@ final class ReplicaCopy {
             throw new ClusterException(
                 Code.DAMAGED, "extent " + source.pid + " has a damaged block");
           }
-          return FutureCombinators.done();
+          return ClusterFutures.done();
         });
   }
 

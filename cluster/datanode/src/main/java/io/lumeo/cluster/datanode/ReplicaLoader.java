@@ -2,6 +2,7 @@ package io.lumeo.cluster.datanode;
 
 import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,7 +19,7 @@ final class ReplicaLoader {
 
   /// Fills the table. An unreadable disk is taken offline.
   static CompletableFuture<Ack> load(ReplicaTable table, ExtentGeometry geometry) {
-    return FutureCombinators.mapConcurrently(table.disks(), ReplicaLoader::list)
+    return ClusterFutures.mapConcurrently(table.disks(), ReplicaLoader::list)
         .thenCompose(lists -> keepNewest(table, geometry, lists.stream().flatMap(List::stream)));
   }
 
@@ -34,7 +35,7 @@ final class ReplicaLoader {
           }
           return found;
         });
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         listed, failure -> disk.abandonAfter(failure).thenApply(_ -> List.of()));
   }
 
@@ -59,12 +60,11 @@ final class ReplicaLoader {
         table.put(replica, found.disk(), found.header());
       }
     }
-    return FutureCombinators.mapConcurrently(outdated, ReplicaLoader::delete)
-        .thenApply(_ -> Ack.OK);
+    return ClusterFutures.mapConcurrently(outdated, ReplicaLoader::delete).thenApply(_ -> Ack.OK);
   }
 
   private static CompletableFuture<Ack> delete(StoredReplica copy) {
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         copy.disk().applyDurably(store -> store.delete(copy.pid())), copy.disk()::abandonAfter);
   }
 }

@@ -8,6 +8,7 @@ import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -47,7 +48,7 @@ final class ReplicaMover {
     /// Runs a step when it is its turn.
     ///
     /// @param step returns the number of blocks that it has copied
-    CompletableFuture<Ack> run(FutureCombinators.AsyncSupplier<Integer> step);
+    CompletableFuture<Ack> run(ClusterFutures.AsyncSupplier<Integer> step);
   }
 
   ReplicaMover(
@@ -66,7 +67,7 @@ final class ReplicaMover {
   CompletableFuture<Ack> createEmpty(LocalReplica replica, ReplicaHeader header)
       throws ClusterException {
     if (replica.move != null) {
-      return FutureCombinators.then(cancelMove(replica), _ -> createEmpty(replica, header));
+      return ClusterFutures.then(cancelMove(replica), _ -> createEmpty(replica, header));
     }
     var disk = placement.forNew(header);
     table.usage(disk).replicas++; // spreads the replicas of one batch over the disks
@@ -91,7 +92,7 @@ final class ReplicaMover {
               .formatted(replica.pid, origin));
     }
     if (replica.move != null) {
-      return FutureCombinators.then(
+      return ClusterFutures.then(
           cancelMove(replica), _ -> createChild(replica, header, origin, originGeneration));
     }
     var parent = table.requireComplete(origin, originGeneration);
@@ -126,8 +127,8 @@ final class ReplicaMover {
                             from, replica.header(), bytes(mapped) + bytes + geometry.blockBytes())
                         .map(to ->
                             beginMove(replica, to).thenCompose(_ -> finishMove(replica, repair)))
-                        .orElseGet(FutureCombinators::done));
-    return FutureCombinators.recover(moved, failure -> logMoveFailure(replica, failure))
+                        .orElseGet(ClusterFutures::done));
+    return ClusterFutures.recover(moved, failure -> logMoveFailure(replica, failure))
         .thenApply(_ -> !replica.disk().equals(from));
   }
 
@@ -147,7 +148,7 @@ final class ReplicaMover {
         });
     return begun.thenCompose(copy -> {
       var copied =
-          FutureCombinators.repeatWhile(
+          ClusterFutures.repeatWhile(
               copy::hasPendingBlocks,
               () -> pacer.run(() -> inQueue(replica, copy, useful, copy::copyStep)));
       // Writes wait for the flushes of the last step, which these leave little to do.
@@ -157,7 +158,7 @@ final class ReplicaMover {
               .thenCompose(_ -> replica.flush())
               .thenCompose(_ ->
                   inQueue(replica, copy, useful, () -> finishMove(replica, BlockSupplier.NONE)));
-      return FutureCombinators.recover(
+      return ClusterFutures.recover(
           moved,
           failure ->
               replica
@@ -171,7 +172,7 @@ final class ReplicaMover {
     LOG.log(
         Level.WARNING,
         "cannot move extent %d to another disk: %s".formatted(replica.pid, cause.getMessage()));
-    return FutureCombinators.done();
+    return ClusterFutures.done();
   }
 
   /// A replica that is on a disk, and not yet in the table.
@@ -190,7 +191,7 @@ final class ReplicaMover {
       LocalReplica replica,
       ReplicaCopy copy,
       BooleanSupplier useful,
-      FutureCombinators.AsyncSupplier<T> step) {
+      ClusterFutures.AsyncSupplier<T> step) {
     return replica.queue.submit(() -> {
       if (!copy.equals(replica.move) || !copy.isCurrent() || !useful.getAsBoolean()) {
         throw overtaken(replica);
@@ -224,7 +225,7 @@ final class ReplicaMover {
             .flush()
             .thenCompose(_ -> copy.copyRemaining(repair))
             .thenCompose(_ ->
-                FutureCombinators.recover(
+                ClusterFutures.recover(
                     copy.finish(replica.header()),
                     Code.FAILED,
                     failure -> {
@@ -246,7 +247,7 @@ final class ReplicaMover {
               replica.header(),
               header);
           table.put(replica, copy.target(), header);
-          return FutureCombinators.recover(
+          return ClusterFutures.recover(
               from.applyDurably(store -> store.delete(replica.pid)),
               failure -> {
                 // The old copy may come back, so this generation must see no more writes.
@@ -260,7 +261,7 @@ final class ReplicaMover {
   private CompletableFuture<Ack> cancelMove(LocalReplica replica) {
     var copy = replica.move;
     replica.move = null;
-    return copy == null ? FutureCombinators.done() : copy.discard();
+    return copy == null ? ClusterFutures.done() : copy.discard();
   }
 
   private CompletableFuture<NewReplica> copyOrShare(
@@ -271,7 +272,7 @@ final class ReplicaMover {
             placement
                 .forCopy(parent.disk(), header, bytes(mapped))
                 .map(to ->
-                    FutureCombinators.recover(
+                    ClusterFutures.recover(
                         copyParent(replica, header, parent, to),
                         failure ->
                             failure.code() == Code.FAILED

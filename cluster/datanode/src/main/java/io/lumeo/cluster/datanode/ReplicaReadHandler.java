@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.BlockBitmap;
 import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
@@ -111,7 +112,7 @@ final class ReplicaReadHandler {
         request.pid(),
         request.generation(),
         replica ->
-            FutureCombinators.recover(
+            ClusterFutures.recover(
                 readBytes(replica, offset, blocks * geometry.blockBytes(), request.sha256()),
                 Code.DAMAGED,
                 failure -> {
@@ -147,7 +148,7 @@ final class ReplicaReadHandler {
       long generation,
       long sequence,
       @Nullable Long flushed,
-      FutureCombinators.AsyncFunction<LocalReplica, T> read)
+      ClusterFutures.AsyncFunction<LocalReplica, T> read)
       throws ClusterException {
     if (sequence == DatanodeRequest.CLOSED) {
       if (flushed != null) {
@@ -156,8 +157,8 @@ final class ReplicaReadHandler {
       return readClosed(pid, generation, read);
     }
     var session = table.session(pid, generation);
-    return FutureCombinators.then(
-        FutureCombinators.then(session.awaitApplied(sequence), _ -> read.begin(session.replica())),
+    return ClusterFutures.then(
+        ClusterFutures.then(session.awaitApplied(sequence), _ -> read.begin(session.replica())),
         value -> {
           var _ = table.session(pid, generation);
           return completedFuture(value);
@@ -177,11 +178,11 @@ final class ReplicaReadHandler {
   }
 
   private <T> CompletableFuture<T> readClosed(
-      long pid, long generation, FutureCombinators.AsyncFunction<LocalReplica, T> read)
+      long pid, long generation, ClusterFutures.AsyncFunction<LocalReplica, T> read)
       throws ClusterException {
     var replica = table.requireComplete(pid, generation);
     long resets = replica.resets();
-    return FutureCombinators.then(
+    return ClusterFutures.then(
         read.begin(replica),
         value -> {
           if (replica.resets() != resets) {
@@ -211,7 +212,7 @@ final class ReplicaReadHandler {
           store.read(replica.pid, offset, data.segment());
           return reply(data, unlessSha256);
         });
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         read.thenApply(reply -> {
           replica.disk().activity().onRead(lengthBytes, loop.nanos() - began);
           return reply;

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
 import io.lumeo.cluster.protocol.DatanodeRequest.VerifyReplicaReply;
@@ -84,7 +85,7 @@ final class ReplicaScrubber {
     return replica
         .mappedBlocks()
         .thenCompose(blocks ->
-            FutureCombinators.forEachSequentially(
+            ClusterFutures.forEachSequentially(
                     blocks.stream().iterator(),
                     block ->
                         check(replica, block)
@@ -105,11 +106,11 @@ final class ReplicaScrubber {
             (int) (offset / geometry.blockBytes()),
             (int) Math.ceilDiv(offset + lengthBytes, geometry.blockBytes()));
     var checked =
-        FutureCombinators.forEachSequentially(
+        ClusterFutures.forEachSequentially(
             blocks.iterator(),
             block ->
                 isDamaged(replica)
-                    ? FutureCombinators.done()
+                    ? ClusterFutures.done()
                     : check(replica, block).thenApply(_ -> Ack.OK));
     loop.onComplete(checked, _ -> {}, cause -> logSkipped(replica, cause));
   }
@@ -123,7 +124,7 @@ final class ReplicaScrubber {
     checkedBytes = 0;
     damagedBlocks = 0;
     loop.onComplete(
-        FutureCombinators.forEachSequentially(table.present().iterator(), this::scrub),
+        ClusterFutures.forEachSequentially(table.present().iterator(), this::scrub),
         _ -> finish(),
         _ -> running = false); // the datanode is being stopped
   }
@@ -144,27 +145,27 @@ final class ReplicaScrubber {
 
   private CompletableFuture<Ack> scrub(LocalReplica replica) {
     if (stopping || !replica.holds(0)) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     }
     long damagedBefore = damagedBlocks;
     boolean marked = isDamaged(replica);
     var scrubbed =
         unverifiedBlocks(replica)
             .thenCompose(blocks ->
-                FutureCombinators.forEachSequentially(
+                ClusterFutures.forEachSequentially(
                     blocks.stream().iterator(), block -> scrub(replica, block)))
             .thenCompose(_ ->
                 marked && damagedBlocks == damagedBefore
                     ? replica.queue.submit(() -> mark(replica, ReplicaState.COMPLETE))
-                    : FutureCombinators.done());
-    return FutureCombinators.recover(
+                    : ClusterFutures.done());
+    return ClusterFutures.recover(
         scrubbed,
         cause -> {
           if (cause.code() == Code.UNREACHABLE) {
             throw cause;
           }
           logSkipped(replica, cause);
-          return FutureCombinators.done();
+          return ClusterFutures.done();
         });
   }
 
@@ -174,7 +175,7 @@ final class ReplicaScrubber {
     boolean trusted = parent != null && parent.header().state() == ReplicaState.COMPLETE;
     var olderRelatives =
         parent != null && trusted && !isDamaged(replica) ? List.of(parent.pid) : List.<Long>of();
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         replica.read(store -> ReplicaBlockCounter.ownBlocks(store, replica.pid, olderRelatives)),
         Code.NOT_FOUND,
         _ -> replica.mappedBlocks());
@@ -216,7 +217,7 @@ final class ReplicaScrubber {
   private CompletableFuture<Ack> mark(LocalReplica replica, ReplicaState state) {
     return replica.holds(0) && replica.header().state() != state
         ? table.storeHeader(replica, replica.header().withState(state))
-        : FutureCombinators.done();
+        : ClusterFutures.done();
   }
 
   private static boolean isDamaged(LocalReplica replica) {

@@ -6,6 +6,7 @@ import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -223,7 +224,7 @@ final class ReplicaTable {
     var deleted =
         replica.isPresent()
             ? replica.disk().applyDurably(store -> store.delete(replica.pid))
-            : FutureCombinators.done();
+            : ClusterFutures.done();
     return deleted.thenApply(done -> {
       markDeleted(replica, commandIndex);
       return done;

@@ -9,6 +9,7 @@ import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
@@ -128,7 +129,7 @@ final class ReplicaWriteSession {
   /// Completes when the changes up to `sequence` are applied.
   CompletableFuture<Ack> awaitApplied(long sequence) {
     if (sequence <= applied) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     } else if (refusal != null) {
       return failedFuture(refusal);
     }
@@ -194,7 +195,7 @@ final class ReplicaWriteSession {
   /// flushes, which saves two thread handoffs.
   private CompletableFuture<Ack> applyBatch() {
     if (refusal != null) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     }
     var batch = nextBatch();
     checkMayApply(batch);
@@ -239,7 +240,7 @@ final class ReplicaWriteSession {
                     return context.reservations().recount(); // and the change is tried again
                   }
                   return outcome.failure() == null
-                      ? FutureCombinators.done()
+                      ? ClusterFutures.done()
                       : onRejected(
                           batch.get(outcome.count()), ClusterException.of(outcome.failure()));
                 }));
@@ -296,7 +297,7 @@ final class ReplicaWriteSession {
     advance(outcome.count());
     // A change that has met damage may be partly applied.
     return replica.move == null || outcome.failure() instanceof StorageException.Damaged
-        ? FutureCombinators.done()
+        ? ClusterFutures.done()
         : replica.move.mirror(done, changesBefore);
   }
 

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncProgress;
@@ -79,7 +80,7 @@ final class ResyncHandler {
       header = header.withState(ReplicaState.SYNCING);
     }
     return header.equals(replica.header())
-        ? FutureCombinators.done()
+        ? ClusterFutures.done()
         : table.storeHeader(replica, header);
   }
 

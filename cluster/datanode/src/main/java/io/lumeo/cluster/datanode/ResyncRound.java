@@ -8,6 +8,7 @@ import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.DataReply;
@@ -128,7 +129,7 @@ final class ResyncRound {
     context
         .loop()
         .onComplete(
-            FutureCombinators.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
+            ClusterFutures.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
   }
 
   /// Replies on completion, or with the progress after two heartbeats. A failure is reported once;
@@ -190,7 +191,7 @@ final class ResyncRound {
     var source = sources.getFirst();
     var baseline = replica.baseline;
     var since = baseline != null && baseline.source().equals(source) ? baseline.cursor() : null;
-    return FutureCombinators.recover(
+    return ClusterFutures.recover(
         call(source, new GetChangedBlocks(replica.pid, command.generation(), since)),
         cause -> {
           dropSource(source, cause);
@@ -202,15 +203,14 @@ final class ResyncRound {
     checkActive();
     var first = sources.getFirst();
     sourceMapped = changes.mapped().toBitSet();
-    return FutureCombinators.then(
+    return ClusterFutures.then(
         replica.mappedBlocks(),
         mapped -> {
           checkActive();
           localMapped = mapped;
           pending.or(candidates(changes));
           remainingBytes = (long) pending.cardinality() * blockBytes;
-          return FutureCombinators.mapConcurrently(
-                  Collections.nCopies(WINDOW, first), this::runWorker)
+          return ClusterFutures.mapConcurrently(Collections.nCopies(WINDOW, first), this::runWorker)
               .thenCompose(_ -> replica.queue.submit(() -> finish(first, changes)));
         });
   }
@@ -229,8 +229,8 @@ final class ResyncRound {
   }
 
   private CompletableFuture<Ack> runWorker(String first) {
-    var worked = FutureCombinators.repeatWhile(() -> !pending.isEmpty(), () -> runStep(first));
-    return FutureCombinators.recover(
+    var worked = ClusterFutures.repeatWhile(() -> !pending.isEmpty(), () -> runStep(first));
+    return ClusterFutures.recover(
         worked,
         cause -> {
           end(cause);
@@ -241,7 +241,7 @@ final class ResyncRound {
   private CompletableFuture<Ack> runStep(String first) {
     var run = BlockRun.startingAt(pending.nextSetBit(0), maxRunBlocks(), this::isMissing);
     pending.clear(run.first(), run.end());
-    FutureCombinators.AsyncSupplier<Integer> step =
+    ClusterFutures.AsyncSupplier<Integer> step =
         () -> run.count() > 1 ? copyRun(run, first) : copyBlock(run, first).thenApply(_ -> 1);
     var background = context.background();
     var ran =
@@ -268,7 +268,7 @@ final class ResyncRound {
     long bytes = Math.min(unchargedBytes, doneBytes);
     unchargedBytes -= bytes;
     var permit =
-        bytesPerSecond > 0 && bytes > 0 ? context.limit().acquire(bytes) : FutureCombinators.done();
+        bytesPerSecond > 0 && bytes > 0 ? context.limit().acquire(bytes) : ClusterFutures.done();
     return permit.whenComplete((_, _) -> remainingBytes -= doneBytes);
   }
 
@@ -301,7 +301,7 @@ final class ResyncRound {
       return change(single, () -> punch(single));
     }
     var choice = nextSources(first);
-    return FutureCombinators.then(
+    return ClusterFutures.then(
         digest(block), localHash -> fetch(block, localHash, choice.iterator(), first));
   }
 
@@ -333,12 +333,12 @@ final class ResyncRound {
     }
     var source = choice.next();
     if (source.equals(context.settings().address())) {
-      return damagedHere ? fetch(block, localHash, choice, first) : FutureCombinators.done();
+      return damagedHere ? fetch(block, localHash, choice, first) : ClusterFutures.done();
     }
     if (!source.equals(first)) {
       unverified.set(block);
     }
-    return FutureCombinators.then(
+    return ClusterFutures.then(
         fetchFrom(
             source,
             new FetchBlock(replica.pid, command.generation(), block, localHash.orElse(null))),
@@ -374,8 +374,8 @@ final class ResyncRound {
 
   /// Empty if the next source is to be tried.
   private CompletableFuture<Optional<DataReply>> fetchFrom(String source, FetchBlock fetch) {
-    return FutureCombinators.recover(
-        FutureCombinators.then(call(source, fetch), data -> requireWholeBlocks(fetch, data)),
+    return ClusterFutures.recover(
+        ClusterFutures.then(call(source, fetch), data -> requireWholeBlocks(fetch, data)),
         cause -> {
           if (cause.code() != Code.DAMAGED) {
             if (command.mode() == ResyncMode.PRECOPY) {
@@ -412,7 +412,7 @@ final class ResyncRound {
     }
     unverified.set(block);
     stillDamaged = true;
-    return FutureCombinators.done();
+    return ClusterFutures.done();
   }
 
   /// Reconciled replicas must all use the same source, so they must not skip one.
@@ -432,7 +432,7 @@ final class ResyncRound {
 
   private CompletableFuture<Ack> write(int first, Payload bytes) {
     if (bytes.byteSize() == 0) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     }
     copiedBytes += bytes.byteSize();
     context.copiedBytes().add(bytes.byteSize());
@@ -464,18 +464,18 @@ final class ResyncRound {
             store -> store.write(replica.pid, run.offset(geometry), bytes));
   }
 
-  private CompletableFuture<Ack> change(BlockRun run, FutureCombinators.AsyncSupplier<Ack> action) {
+  private CompletableFuture<Ack> change(BlockRun run, ClusterFutures.AsyncSupplier<Ack> action) {
     return replica.queue.submit(() ->
-        FutureCombinators.recover(
+        ClusterFutures.recover(
             apply(run, action),
             Code.NO_SPACE,
             full ->
-                FutureCombinators.then(
+                ClusterFutures.then(
                     context.mover().moveToFreeDisk(replica, remainingBytes, this::fetchDamaged),
                     moved -> moved ? apply(run, action) : failedFuture(full))));
   }
 
-  private CompletableFuture<Ack> apply(BlockRun run, FutureCombinators.AsyncSupplier<Ack> action)
+  private CompletableFuture<Ack> apply(BlockRun run, ClusterFutures.AsyncSupplier<Ack> action)
       throws ClusterException {
     checkActive();
     Invariant.check(
@@ -524,7 +524,7 @@ final class ResyncRound {
         .flush()
         .thenCompose(_ ->
             after.equals(before)
-                ? FutureCombinators.done()
+                ? ClusterFutures.done()
                 : context.table().storeHeader(replica, after))
         .thenApply(done -> {
           if (before.state() == ReplicaState.DAMAGED && !stillDamaged) {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.datanode;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -191,7 +192,7 @@ final class TierMigrator {
       context.throttle.onDemotionStarted(move.from);
     }
     var moved =
-        FutureCombinators.recover(
+        ClusterFutures.recover(
             context.mover.moveOnline(
                 move.replica, move.to, () -> isStillUseful(move), step -> pace(move, step)),
             cause -> onFailure(move.replica, cause));
@@ -221,8 +222,8 @@ final class TierMigrator {
   }
 
   /// A move yields to clients unless they are waiting for it.
-  private CompletableFuture<Ack> pace(Move move, FutureCombinators.AsyncSupplier<Integer> step) {
-    FutureCombinators.AsyncSupplier<Ack> counted =
+  private CompletableFuture<Ack> pace(Move move, ClusterFutures.AsyncSupplier<Integer> step) {
+    ClusterFutures.AsyncSupplier<Ack> counted =
         () ->
             step.begin()
                 .thenApply(blocks -> {
@@ -251,7 +252,7 @@ final class TierMigrator {
       context.scrubber.verifyRange(replica, 0, geometry.extentBytes());
     }
     return cause.code() == Code.STALE || cause.code() == Code.UNREACHABLE
-        ? FutureCombinators.done() // it was overtaken, or the datanode is stopping
+        ? ClusterFutures.done() // it was overtaken, or the datanode is stopping
         : ReplicaMover.logMoveFailure(replica, cause);
   }
 }

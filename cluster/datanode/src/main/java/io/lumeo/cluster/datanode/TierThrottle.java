@@ -1,6 +1,7 @@
 package io.lumeo.cluster.datanode;
 
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.time.Duration;
@@ -72,7 +73,7 @@ final class TierThrottle {
   CompletableFuture<Ack> charge(long blocks) {
     creditBlocks -= blocks;
     if (blocks == 0 || creditBlocks >= 0 || demoting == null) {
-      return FutureCombinators.done();
+      return ClusterFutures.done();
     }
     if (waiting == null) {
       long began = loop.nanos();

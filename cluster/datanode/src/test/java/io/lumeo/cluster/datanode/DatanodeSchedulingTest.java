@@ -3,6 +3,7 @@ package io.lumeo.cluster.datanode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.testing.SimulatedClock;
@@ -59,7 +60,7 @@ class DatanodeSchedulingTest {
     var throttle = new BackgroundIoThrottle(loop, GEOMETRY, ClusterTimeouts.STANDARD);
     var blocks = new AtomicInteger();
     var _ =
-        FutureCombinators.forEachSequentially(
+        ClusterFutures.forEachSequentially(
             IntStream.range(0, 200).iterator(),
             _ ->
                 throttle.run(

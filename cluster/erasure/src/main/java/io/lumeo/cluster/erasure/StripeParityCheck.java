@@ -2,6 +2,7 @@ package io.lumeo.cluster.erasure;
 
 import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.Stripe;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,7 @@ public record StripeParityCheck(List<ReadFailure> readFailures, boolean consiste
                     copies -> copies.forEach(it -> originals.add(new Block(fragment, it)))));
       }
     }
-    return StripeReader.all(reads)
+    return ClusterFutures.all(reads)
         .thenCompose(_ -> {
           var known = first(stripe.data(), original == null ? blocks : originals);
           blocks.addAll(originals);

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -16,7 +17,6 @@ import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -142,7 +142,7 @@ public final class StripeReader {
                 originalBlock(stripe, original, row * stripe.data() + fragment)
                     .thenAccept(bytes -> data.put(fragment, bytes)))
             .toList();
-    return all(reads).thenApply(_ -> data);
+    return ClusterFutures.all(reads).thenApply(_ -> data);
   }
 
   /// Reads a block of the original from every live replica with a valid checksum; at least one.
@@ -166,7 +166,7 @@ public final class StripeReader {
                             : CompletableFuture.failedFuture(thrown)))
             .toList();
     boolean someDown = reads.size() < original.current().size();
-    return all(reads)
+    return ClusterFutures.all(reads)
         .thenCompose(_ ->
             copies.size() >= (someDown ? 2 : 1)
                 ? completedFuture(List.copyOf(copies))
@@ -215,17 +215,13 @@ public final class StripeReader {
     return segments;
   }
 
-  static CompletableFuture<Void> all(Collection<? extends CompletableFuture<?>> futures) {
-    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
-  }
-
   /// A single part is not copied.
   private CompletableFuture<Payload> concatenate(
       List<CompletableFuture<Payload>> parts, int lengthBytes) {
     if (parts.size() == 1) {
       return parts.getFirst();
     }
-    return all(parts)
+    return ClusterFutures.all(parts)
         .thenCompose(_ ->
             lengthBytes <= MAX_INLINE_BYTES
                 ? completedFuture(moveTogether(parts, lengthBytes))

@@ -4,6 +4,7 @@ import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.RpcTransport;
@@ -83,7 +84,7 @@ public final class AsyncFileClient {
             || change instanceof ClusterFileChange.RemoveRule
             || change instanceof ClusterFileChange.EnableVersioning
             || change instanceof ClusterFileChange.EndVersioning
-        ? FileClientContext.andFinally(changed, () -> rules = null)
+        ? ClusterFutures.andFinally(changed, () -> rules = null)
         : changed;
   }
 
@@ -145,8 +146,7 @@ public final class AsyncFileClient {
 
   /// Releases the open segments once their spans are committed. Later writes allocate others.
   public CompletableFuture<Ack> release() {
-    return FileClientContext.all(
-        writers.values().stream().map(FileSegmentWriter::release).toList());
+    return ClusterFutures.all(writers.values().stream().map(FileSegmentWriter::release).toList());
   }
 
   public void stop() {

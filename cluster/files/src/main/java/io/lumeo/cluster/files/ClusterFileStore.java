@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
@@ -547,7 +548,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
       while (true) {
         var span = spans.next();
         var kept = upload.redundancy().forFileSize(Math.max(expectedBytes, spans.sizeBytes()));
-        var _ = EventLoopBridge.await(earlier);
+        var _ = ClusterFutures.await(earlier);
         if (!spans.hasNext()) {
           var etag = spans.etag();
           var change = atEnd.get();

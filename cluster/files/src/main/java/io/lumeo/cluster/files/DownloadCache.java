@@ -1,6 +1,7 @@
 package io.lumeo.cluster.files;
 
 import io.lumeo.block.aio.Payload;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
@@ -39,7 +40,7 @@ final class DownloadCache {
           return false;
         }
         long start = -offset;
-        for (var part : EventLoopBridge.await(pending)) {
+        for (var part : ClusterFutures.await(pending)) {
           long from = Math.max(0, start);
           long to = Math.min(target.byteSize(), start + part.byteSize());
           if (from < to) {

@@ -7,6 +7,7 @@ import io.lumeo.cluster.erasure.StripeParityCheck;
 import io.lumeo.cluster.erasure.StripeReader;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.Stripe;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,7 +36,7 @@ final class ErasureCodedSegmentReader {
   }
 
   CompletableFuture<Payload> read(ChecksummedFileChunk chunk, Stripe stripe) {
-    return FileClientContext.recover(
+    return ClusterFutures.recover(
             stripes.read(stripe, chunk.offset(), chunk.lengthBytes()),
             failure ->
                 unreadable(
@@ -67,7 +68,7 @@ final class ErasureCodedSegmentReader {
               .thenAccept(found -> defects.addAll(defects(chunk, stripe, found))));
     }
     checks.add(
-        FileClientContext.recover(
+        ClusterFutures.recover(
             read(chunk, stripe)
                 .thenApply(bytes -> {
                   bytes.release();
@@ -80,7 +81,7 @@ final class ErasureCodedSegmentReader {
                       DamagedFileRange.of(
                           chunk, "", damaged, "too few intact fragments to read this range")));
             }));
-    return FileClientContext.all(checks).thenApply(_ -> List.copyOf(defects));
+    return ClusterFutures.all(checks).thenApply(_ -> List.copyOf(defects));
   }
 
   /// Excludes each fragment in turn, using the upload checksum to find the silently corrupted one.
@@ -90,7 +91,7 @@ final class ErasureCodedSegmentReader {
       return unreadable(chunk, Code.DAMAGED, "its fragments do not match the uploaded data");
     }
     var read = stripes.read(stripe.withoutFragment(suspect), chunk.offset(), chunk.lengthBytes());
-    return FileClientContext.recover(
+    return ClusterFutures.recover(
             read.thenCompose(bytes -> chunk.verify(bytes, context)),
             _ -> completedFuture(Optional.empty()))
         .thenCompose(intact ->
@@ -101,7 +102,7 @@ final class ErasureCodedSegmentReader {
 
   private CompletableFuture<StripeParityCheck> check(Row row) {
     var running = checking.computeIfAbsent(row, _ -> stripes.check(row.stripe(), row.number()));
-    return FileClientContext.andFinally(running, () -> checking.remove(row, running));
+    return ClusterFutures.andFinally(running, () -> checking.remove(row, running));
   }
 
   private static List<DamagedFileRange> defects(

@@ -2,14 +2,13 @@ package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +27,7 @@ final class EventLoopBridge {
   }
 
   <T> T call(Supplier<CompletableFuture<T>> work) throws IOException {
-    return await(start(work));
+    return ClusterFutures.await(start(work));
   }
 
   <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> work) {
@@ -66,17 +65,6 @@ final class EventLoopBridge {
     if (limit != null) {
       var timer = loop.schedule(limit, () -> shutDown("stopped waiting for the cluster"));
       var _ = call.whenComplete((_, _) -> timer.cancel());
-    }
-  }
-
-  static <T> T await(CompletableFuture<T> result) throws IOException {
-    try {
-      return result.get();
-    } catch (ExecutionException e) {
-      throw ClusterException.of(e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for the cluster");
     }
   }
 }

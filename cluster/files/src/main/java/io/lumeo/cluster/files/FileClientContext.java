@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -11,7 +12,6 @@ import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -68,7 +68,9 @@ record FileClientContext(
             limit,
             () -> result.completeExceptionally(new ClusterException(Code.UNREACHABLE, message)));
     loop.onComplete(
-        andFinally(work, timer::cancel), result::complete, result::completeExceptionally);
+        ClusterFutures.andFinally(work, timer::cancel),
+        result::complete,
+        result::completeExceptionally);
     return result;
   }
 
@@ -89,21 +91,5 @@ record FileClientContext(
   /// Ignores the outcome of work whose failure is harmless.
   void ignoreResult(CompletableFuture<?> work) {
     loop.onComplete(work, _ -> {}, _ -> {});
-  }
-
-  /// Continues with `handler` if `future` fails.
-  static <T> CompletableFuture<T> recover(
-      CompletableFuture<T> future, Function<ClusterException, CompletableFuture<T>> handler) {
-    return future.exceptionallyCompose(thrown -> handler.apply(ClusterException.of(thrown)));
-  }
-
-  static <T> CompletableFuture<T> andFinally(CompletableFuture<T> future, Runnable action) {
-    return future.whenComplete((_, _) -> action.run());
-  }
-
-  /// Ends when all have, and fails if one has.
-  static CompletableFuture<Ack> all(List<? extends CompletableFuture<?>> parts) {
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(_ -> Ack.OK);
   }
 }

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.problem.RemedyAction;
@@ -71,7 +72,7 @@ final class FileSegmentReader {
     var reads = new ArrayList<CompletableFuture<?>>();
     for (var replica : replicas) {
       reads.add(
-          FileClientContext.recover(
+          ClusterFutures.recover(
               readVerified(chunk, replica, defects)
                   .thenAccept(it -> it.ifPresent(Payload::release)),
               failure -> {
@@ -79,7 +80,7 @@ final class FileSegmentReader {
                 return completedFuture(null);
               }));
     }
-    return FileClientContext.all(reads).thenApply(_ -> defects);
+    return ClusterFutures.all(reads).thenApply(_ -> defects);
   }
 
   private CompletableFuture<Payload> read(
@@ -134,7 +135,7 @@ final class FileSegmentReader {
         context.geometry().isBulk(chunk.lengthBytes())
             ? context.network().bulk()
             : context.network();
-    return FileClientContext.recover(
+    return ClusterFutures.recover(
             network.call(replica.address(), request, timeout),
             failure -> {
               if (failure.code() == Code.UNREACHABLE) {

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
@@ -125,7 +126,7 @@ final class FileSegmentWriter {
       IntFunction<CompletableFuture<List<Remedy>>> remedies,
       Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
     var header = headerFor(data, named);
-    return FileClientContext.andFinally(
+    return ClusterFutures.andFinally(
         context.outages().run(() -> new SpanWrite(data, order, header, remedies, change).begin()),
         data.bytes()::release);
   }
@@ -133,7 +134,7 @@ final class FileSegmentWriter {
   /// Releases the segments so that other writers can append to them.
   CompletableFuture<Ack> release() {
     List.copyOf(current).forEach(this::retire);
-    return FileClientContext.all(List.copyOf(attached.values()));
+    return ClusterFutures.all(List.copyOf(attached.values()));
   }
 
   /// Puts the next spans into another segment than this one.
@@ -244,7 +245,7 @@ final class FileSegmentWriter {
       }
       open.endBytes = offset + bytes.byteSize();
       open.pendingBytes += bytes.byteSize();
-      return FileClientContext.andFinally(
+      return ClusterFutures.andFinally(
           context.handle(
               write(open, offset),
               () -> order.earlier().thenCompose(_ -> commit(open, offset)),
@@ -270,7 +271,7 @@ final class FileSegmentWriter {
       boolean small = checksums.size() == 1;
       open.unwrittenBytes += bytes.byteSize();
       var written =
-          FileClientContext.andFinally(
+          ClusterFutures.andFinally(
               writeWithHeader(open, offset, small), () -> open.unwrittenBytes -= bytes.byteSize());
       var durable =
           context.withTimeout(
@@ -294,7 +295,7 @@ final class FileSegmentWriter {
                       _ -> watchDatanodes(write),
                       _ -> watchDatanodes(write));
       var timer = context.loop().schedule(context.timings().down(), check);
-      context.ignoreResult(FileClientContext.andFinally(write, timer::cancel));
+      context.ignoreResult(ClusterFutures.andFinally(write, timer::cancel));
     }
 
     private CompletableFuture<Ack> failIfTooFew(CompletableFuture<Ack> write, int available) {
@@ -342,7 +343,7 @@ final class FileSegmentWriter {
         return first;
       }
       var rest = bytes.slice(copied, bytes.byteSize() - copied).retain();
-      return FileClientContext.all(
+      return ClusterFutures.all(
           List.of(first, writeAndRelease(open, offset + copied, rest, through)));
     }
 
@@ -360,7 +361,7 @@ final class FileSegmentWriter {
     private CompletableFuture<ClusterFileRequest.ChangeReply> commit(OpenSegment open, int offset) {
       var span = new FileSpan(open.id, offset, (int) bytes.byteSize(), checksums);
       var written = new ClusterFileChange.WrittenSpan(span, open.volume.lease().epoch());
-      return FileClientContext.recover(
+      return ClusterFutures.recover(
           context
               .change(change.apply(written))
               .thenApply(reply -> {
@@ -404,7 +405,7 @@ final class FileSegmentWriter {
 
   /// Never fails, because the open segments can take the span.
   private CompletableFuture<Ack> allocateAnotherSegment(List<Long> tooFull) {
-    return FileClientContext.recover(
+    return ClusterFutures.recover(
         context
             .tryMaster(new ClusterFileRequest.GetWriteCapacity())
             .thenCompose(capacity -> {
@@ -438,7 +439,7 @@ final class FileSegmentWriter {
     if (attached.putIfAbsent(id, new CompletableFuture<>()) != null) {
       return ClusterException.failure(Code.LEASE_LOST, "segment " + id + " has another writer");
     }
-    return FileClientContext.recover(
+    return ClusterFutures.recover(
             gateway.attachAsync(FileSegment.volume(id)),
             failure -> {
               removeWhenDetached(id, completedFuture(Ack.OK));
@@ -454,7 +455,7 @@ final class FileSegmentWriter {
         volume.isReadOnly()
             ? ClusterException.<FileSegment>failure(Code.LEASE_LOST, "segment " + id + " is sealed")
             : context.callMaster(new ClusterFileRequest.BeginAppend(id));
-    return FileClientContext.recover(
+    return ClusterFutures.recover(
         reply.thenCompose(segment -> {
           if (segment.redundancy().replicas() != redundancy.replicas()) {
             return ClusterException.failure(
@@ -510,7 +511,7 @@ final class FileSegmentWriter {
   /// If `detached` fails the lease has ended, which is all that was wanted.
   private void removeWhenDetached(long id, CompletableFuture<Ack> detached) {
     context.ignoreResult(
-        FileClientContext.andFinally(
+        ClusterFutures.andFinally(
             detached, () -> requireNonNull(attached.remove(id)).complete(Ack.OK)));
   }
 }

@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -87,7 +88,7 @@ public final class FileVersionReader {
       begun.add(work.apply(chunk));
     }
     long rest = at;
-    var done = FileClientContext.all(begun);
+    var done = ClusterFutures.all(begun);
     return rest >= end
         ? done
         : done.thenCompose(_ -> locate(rest)).thenCompose(_ -> forEachChunk(rest, end, work));
@@ -98,7 +99,7 @@ public final class FileVersionReader {
   }
 
   private CompletableFuture<Payload> read(ChecksummedFileChunk chunk, int failures) {
-    return FileClientContext.recover(
+    return ClusterFutures.recover(
         segments.read(chunk),
         failure ->
             locateAgain(chunk.position())

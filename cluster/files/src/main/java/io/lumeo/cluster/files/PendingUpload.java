@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileSpan;
@@ -104,7 +105,7 @@ public final class PendingUpload {
                 () -> named ? header(name, etag, data) : null,
                 written ->
                     change.apply(new ClusterFileChange.UploadContent(id, spans, written, etag)));
-    return FileClientContext.andFinally(changed, () -> ended = true);
+    return ClusterFutures.andFinally(changed, () -> ended = true);
   }
 
   /// Discards the upload; other calls may be in progress. If this fails or loses a race, the

@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
@@ -100,7 +101,7 @@ final class SegmentCompactor {
       moves.add(move(page, span));
     }
     int after = next;
-    return FileClientContext.all(moves).thenApply(_ -> after);
+    return ClusterFutures.all(moves).thenApply(_ -> after);
   }
 
   private CompletableFuture<Ack> move(ClusterFileRequest.SpanPage page, FileSpan span) {
@@ -108,13 +109,13 @@ final class SegmentCompactor {
     var reads = chunks.stream().map(reader::read).toList();
     var segment = chunks.getFirst().segment();
     var moved =
-        FileClientContext.all(reads)
+        ClusterFutures.all(reads)
             .thenCompose(_ -> context.compute(span.lengthBytes(), () -> join(span, reads)))
             .thenCompose(copy ->
                 readHeader(span, segment)
                     .thenCompose(
                         header -> relocate(span, segment.redundancy(), copy, header.orElse(null))));
-    return FileClientContext.recover(moved, cause -> skip(span, cause));
+    return ClusterFutures.recover(moved, cause -> skip(span, cause));
   }
 
   private FileSpanData join(FileSpan span, List<CompletableFuture<Payload>> chunks) {

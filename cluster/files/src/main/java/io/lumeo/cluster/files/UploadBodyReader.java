@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import java.io.IOException;
@@ -80,7 +81,7 @@ final class UploadBodyReader {
     } while (hasNext() && filledBytes < FileSpan.maxBytes(geometry));
     sizeBytes += filledBytes;
     var span = FileSpanData.of(buffer.slice(0, filledBytes), geometry);
-    var _ = EventLoopBridge.await(earlierSpans);
+    var _ = ClusterFutures.await(earlierSpans);
     if (!hasNext()) {
       var _ = md5(); // while the buffer is still ours
     }

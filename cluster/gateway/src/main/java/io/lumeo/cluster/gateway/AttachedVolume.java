@@ -5,6 +5,7 @@ import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.VolumeLease;
@@ -168,7 +169,7 @@ public final class AttachedVolume {
   /// so they are lost only if it fails together with those datanodes.
   public CompletableFuture<Ack> flushUnlessAsync() {
     return clientFlush(() ->
-        context.all(
+        ClusterFutures.all(
             List.copyOf(writers.values()).stream()
                 .filter(writer -> !context.datanodes().areAllAsync(writer.slot()))
                 .map(ExtentWriter::flush)
@@ -214,7 +215,7 @@ public final class AttachedVolume {
 
   /// Ends one attachment. The last one flushes the volume and releases its lease.
   public CompletableFuture<Ack> detach() {
-    return context.onLoop(() -> --users == 0 ? drainAndRelease() : GatewayContext.done());
+    return context.onLoop(() -> --users == 0 ? drainAndRelease() : ClusterFutures.done());
   }
 
   /// Ends all attachments and releases the lease without flushing, so unflushed changes may be
@@ -253,13 +254,13 @@ public final class AttachedVolume {
         table.load(attachment.sizeBytes()),
         _ -> {
           sizeBytes = Math.max(sizeBytes, attachment.sizeBytes());
-          return GatewayContext.done();
+          return ClusterFutures.done();
         });
   }
 
   CompletableFuture<Ack> drain(List<Long> pids) {
     var wanted = new HashSet<>(pids);
-    return context.all(
+    return ClusterFutures.all(
         List.copyOf(writers.values()).stream()
             .filter(writer -> wanted.isEmpty() || wanted.contains(writer.slot().pid()))
             .map(ExtentWriter::drain)
@@ -407,7 +408,7 @@ public final class AttachedVolume {
             parts.add(
                 submit(new PendingWrite(piece, content.apply(piece), context.loop().nanos())));
           }
-          return parts.size() == 1 ? parts.getFirst() : context.all(parts);
+          return parts.size() == 1 ? parts.getFirst() : ClusterFutures.all(parts);
         });
   }
 
@@ -439,7 +440,7 @@ public final class AttachedVolume {
   }
 
   private CompletableFuture<Ack> flushAll() {
-    return context.all(writers.values().stream().map(ExtentWriter::flush).toList());
+    return ClusterFutures.all(writers.values().stream().map(ExtentWriter::flush).toList());
   }
 
   private ExtentWriter writer(int index) {

@@ -4,6 +4,7 @@ import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
@@ -54,7 +55,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   private Phase phase = Phase.CLOSED;
   private @Nullable GatewayWriteSession session;
   private @Nullable CompletableFuture<Ack> drained;
-  private CompletableFuture<Ack> readable = GatewayContext.done();
+  private CompletableFuture<Ack> readable = ClusterFutures.done();
   private int sessionsWithoutProgress;
   private int refusals;
   private int dirtyBeats;
@@ -78,14 +79,14 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
 
   CompletableFuture<Ack> flush() {
     dirtyBeats = 0;
-    return session == null ? GatewayContext.done() : session.flush();
+    return session == null ? ClusterFutures.done() : session.flush();
   }
 
   /// Flushes and closes the extent. An extent not known to be open counts as closed: the master may
   /// be delaying its `OpenSlot`, and otherwise repeats the request.
   CompletableFuture<Ack> drain() {
     if (session == null && phase != Phase.CLOSING) {
-      return GatewayContext.done();
+      return ClusterFutures.done();
     }
     var result = drained == null ? new CompletableFuture<Ack>() : drained;
     drained = result;
@@ -96,7 +97,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   /// Completes when the in-flight changes that overlap the range are applied or have failed.
   CompletableFuture<Ack> awaitOverlapping(ExtentRange piece) {
     var change = session == null ? null : session.overlapping(piece);
-    return change == null ? GatewayContext.done() : change.resolved;
+    return change == null ? ClusterFutures.done() : change.resolved;
   }
 
   /// Completes when no replay is running. A replay temporarily reverts replicas to older data.

@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -76,10 +77,10 @@ public final class Gateway implements RpcHandler {
 
   /// Completes when the latest attach attempt ends. Attempts are serialized because two names may
   /// refer to one volume, and a second `AcquireLease` would end the first lease.
-  private CompletableFuture<Ack> lastAttach = GatewayContext.done();
+  private CompletableFuture<Ack> lastAttach = ClusterFutures.done();
 
   private @Nullable GatewayStatus status;
-  private CompletableFuture<Ack> renewal = GatewayContext.done();
+  private CompletableFuture<Ack> renewal = ClusterFutures.done();
   private long attachments;
   private boolean stopped;
 
@@ -129,7 +130,7 @@ public final class Gateway implements RpcHandler {
   /// @throws IOException if there is no leader, or it is too old
   public String requestCertificate(String publicKey, List<String> names) throws IOException {
     var request = new JoinRequest.IssueNbdServerCertificate(publicKey, names);
-    return GatewayFutures.await(context.onLoop(() -> context.callMaster(request))).certificate();
+    return GatewayReplies.await(context.onLoop(() -> context.callMaster(request))).certificate();
   }
 
   /// The master client, which follows membership changes. Confined to the event loop.
@@ -206,7 +207,7 @@ public final class Gateway implements RpcHandler {
   public CompletableFuture<Ack> stop() {
     return context.onLoop(() -> {
       stopped = true;
-      return context.all(
+      return ClusterFutures.all(
           List.copyOf(volumes.values()).stream().map(AttachedVolume::drainAndRelease).toList());
     });
   }
@@ -235,7 +236,7 @@ public final class Gateway implements RpcHandler {
   private ReplicatedVolume await(CompletableFuture<MigratableVolume> opening) throws IOException {
     try {
       return new ReplicatedVolume(
-          GatewayFutures.await(opening), settings.geometry(), settings.timings());
+          GatewayReplies.await(opening), settings.geometry(), settings.timings());
     } catch (InterruptedIOException e) {
       var _ = opening.thenCompose(MigratableVolume::close);
       throw e;
@@ -265,7 +266,7 @@ public final class Gateway implements RpcHandler {
                     !found.holders().active().isEmpty()
                             && found.holders().select(VolumeHolder::mayWrite).isEmpty()
                         ? MigratableVolume.requestYield(context, found)
-                        : GatewayContext.done(),
+                        : ClusterFutures.done(),
                     _ -> locate(volume, false)));
   }
 
@@ -376,7 +377,7 @@ public final class Gateway implements RpcHandler {
           "gateway %s is stopping; connect to another gateway".formatted(settings.node()));
     }
     return context.then(
-        volumes.isEmpty() ? GatewayContext.done() : renew(),
+        volumes.isEmpty() ? ClusterFutures.done() : renew(),
         _ -> {
           for (var volume : volumes.values()) {
             if (volume.name().equals(name) || volume.lease().volume().equals(name)) {

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.gateway;
 
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
@@ -11,7 +10,6 @@ import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.RpcTransport;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -85,21 +83,11 @@ record GatewayContext(
     return result;
   }
 
-  /// Completes when all parts have; fails if one did.
-  CompletableFuture<Ack> all(List<? extends CompletableFuture<?>> parts) {
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(_ -> Ack.OK);
-  }
-
   /// Whether another attempt to attach a volume may succeed.
   static boolean isTemporary(ClusterException failure) {
     return switch (failure.code()) {
       case BUSY, UNREACHABLE, NOT_LEADER, LEASE_LOST -> true;
       default -> false;
     };
-  }
-
-  static CompletableFuture<Ack> done() {
-    return CompletableFuture.completedFuture(Ack.OK);
   }
 }

@@ -50,7 +50,7 @@ record GatewayHolderStore(Gateway owner) implements NbdHolderStore {
 
   private static <T> T await(CompletableFuture<T> reply) throws IOException {
     try {
-      return GatewayFutures.await(reply);
+      return GatewayReplies.await(reply);
     } catch (StorageException.Busy | StorageException.Unavailable e) {
       throw new StoreUnavailableException(e);
     }

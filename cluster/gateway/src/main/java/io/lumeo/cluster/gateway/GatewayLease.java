@@ -4,6 +4,7 @@ import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
@@ -132,7 +133,7 @@ final class GatewayLease {
       return CompletableFuture.failedFuture(ended.resultNow());
     }
     if (isValid()) {
-      return GatewayContext.done();
+      return ClusterFutures.done();
     }
     var confirmed = new CompletableFuture<Ack>();
     unconfirmed.add(confirmed);

@@ -42,7 +42,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
 
   @Override
   public List<NbdExportInfo> list() throws IOException {
-    return GatewayFutures.await(gateway.list()).stream()
+    return GatewayReplies.await(gateway.list()).stream()
         .filter(volume -> !volume.snapshot()) // as in a pool, snapshots are available by name only
         .sorted(Comparator.comparing(VolumeInfo::name))
         .map(volume -> new NbdExportInfo(volume.name(), describe(false)))
@@ -77,13 +77,13 @@ public final class GatewayNbdExports implements NbdExportProvider {
 
   @Override
   public List<NbdGrant> grants() throws IOException {
-    return grantsOf(GatewayFutures.await(gateway.listCurrent()));
+    return grantsOf(GatewayReplies.await(gateway.listCurrent()));
   }
 
   @Override
   public List<NbdGrant> grantsOfOpenExports(List<NbdGrant> held) throws IOException {
     var uuids = held.stream().map(NbdGrant::uuid).distinct().toList();
-    return grantsOf(GatewayFutures.await(gateway.getCurrent(uuids)).volumes());
+    return grantsOf(GatewayReplies.await(gateway.getCurrent(uuids)).volumes());
   }
 
   /// Opens the export of a grant. Attaches by uuid, because the name may have passed to another
@@ -126,7 +126,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
     }
     var names =
         new NbdExportNameResolver(
-            GatewayFutures.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
+            GatewayReplies.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
     return attach(names.find(name).map(VolumeRef::uuid).orElse(name), mayStandBy);
   }
 
@@ -175,7 +175,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
 
     private boolean hasTags(Predicate<Collection<String>> wanted, boolean withoutMasters)
         throws IOException {
-      return GatewayFutures.await(
+      return GatewayReplies.await(
           gateway
               .getCurrent(List.of(device.shared().uuid()))
               .thenApply(found -> found.volumes().stream().map(VolumeInfo::tags).anyMatch(wanted))
@@ -195,17 +195,17 @@ public final class GatewayNbdExports implements NbdExportProvider {
 
     @Override
     public void confirmHolders() throws IOException {
-      GatewayFutures.await(device.shared().confirmLease());
+      GatewayReplies.await(device.shared().confirmLease());
     }
 
     @Override
     public void acquireLease() throws IOException {
-      GatewayFutures.await(device.shared().acquireLease());
+      GatewayReplies.await(device.shared().acquireLease());
     }
 
     @Override
     public Runnable keepLease() throws IOException {
-      return GatewayFutures.await(device.shared().withLease(AttachedVolume::keepLease));
+      return GatewayReplies.await(device.shared().withLease(AttachedVolume::keepLease));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.lumeo.block.Invariant;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
@@ -164,7 +165,7 @@ final class GatewayWriteSession {
   CompletableFuture<Ack> flush() {
     var last = lastResolved();
     if (last == null) {
-      return GatewayContext.done();
+      return ClusterFutures.done();
     }
     flushDue = true;
     flushIfDue();
@@ -242,7 +243,7 @@ final class GatewayWriteSession {
   /// Confirms that all replicas still have this session.
   CompletableFuture<Ack> confirm() {
     var emptyRead = new DatanodeRequest.Read(slot.pid(), slot.generation(), 0, 0, 0);
-    return context.all(
+    return ClusterFutures.all(
         links.stream().map(link -> context.callReplica(link.replica, emptyRead)).toList());
   }
 

@@ -11,6 +11,7 @@ import io.lumeo.cluster.gateway.LeaseLocation.Remote;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -60,8 +61,8 @@ public final class MigratableVolume {
   /// Where the lease was last seen.
   private volatile LeaseLocation location;
 
-  private CompletableFuture<Ack> lookup = GatewayContext.done();
-  private CompletableFuture<Ack> handover = GatewayContext.done();
+  private CompletableFuture<Ack> lookup = ClusterFutures.done();
+  private CompletableFuture<Ack> handover = ClusterFutures.done();
   private volatile @Nullable ClusterException failure;
   private int users = 1;
 
@@ -119,14 +120,14 @@ public final class MigratableVolume {
 
   /// Applies a flush. A standby needs none: it has written nothing and read only durable data.
   public CompletableFuture<Ack> flush(Function<AttachedVolume, CompletableFuture<Ack>> flush) {
-    return run(flush, GatewayContext::done);
+    return run(flush, ClusterFutures::done);
   }
 
   /// Ends one client's use. The last one detaches the volume.
   public CompletableFuture<Ack> close() {
     return context.onLoop(() -> {
       if (--users > 0) {
-        return GatewayContext.done();
+        return ClusterFutures.done();
       }
       failure =
           new ClusterException(Code.LEASE_LOST, "volume %s is closed; reconnect".formatted(name()));
@@ -166,9 +167,9 @@ public final class MigratableVolume {
     return run(
         volume ->
             volume.heldLease().isValid()
-                ? GatewayContext.done()
+                ? ClusterFutures.done()
                 : context.onLoop(volume.heldLease()::confirm),
-        GatewayContext::done);
+        ClusterFutures::done);
   }
 
   /// Runs `action` once this gateway holds the lease. A gateway whose clients only read gives it up
@@ -189,7 +190,7 @@ public final class MigratableVolume {
                 ? ClusterException.failure(
                     Code.LEASE_LOST,
                     "the lease of volume %s has ended; reconnect".formatted(name()))
-                : GatewayContext.done()));
+                : ClusterFutures.done()));
   }
 
   /// Whether its clients use `held`, and could continue without the lease.
@@ -208,7 +209,7 @@ public final class MigratableVolume {
                 new GatewayRequest.YieldLease(holder.lease()),
                 context.timings().replica())
             .exceptionally(_ -> Ack.OK)
-        : GatewayContext.done();
+        : ClusterFutures.done();
   }
 
   boolean hasLostLease() {
@@ -369,7 +370,7 @@ public final class MigratableVolume {
   private CompletableFuture<ReadResult> readFrom(Remote holder, long offset, int lengthBytes) {
     var parts = new ArrayList<Payload>();
     var timeout = context.timings().replica().multipliedBy(3);
-    var done = GatewayContext.done();
+    var done = ClusterFutures.done();
     for (var piece :
         ExtentRange.split(
             context.geometry(), offset, lengthBytes, GatewayContext.MAX_MESSAGE_BLOCKS)) {
@@ -384,7 +385,7 @@ public final class MigratableVolume {
                       Code.FAILED, "a gateway sent a reply of the wrong length");
                 }
                 parts.add(reply.bytes());
-                return GatewayContext.done();
+                return ClusterFutures.done();
               });
     }
     return done.thenApply(_ -> new ReadResult(parts));
@@ -401,6 +402,6 @@ public final class MigratableVolume {
   }
 
   private static CompletableFuture<Ack> detach(LeaseLocation location) {
-    return location instanceof Local(var volume) ? volume.detach() : GatewayContext.done();
+    return location instanceof Local(var volume) ? volume.detach() : ClusterFutures.done();
   }
 }

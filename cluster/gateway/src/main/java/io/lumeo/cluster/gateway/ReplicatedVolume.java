@@ -94,7 +94,7 @@ public final class ReplicatedVolume implements BlockDevice {
     check(offset, target.byteSize());
     while (true) {
       try {
-        GatewayFutures.await(volume.readParts(offset, Math.toIntExact(target.byteSize())))
+        GatewayReplies.await(volume.readParts(offset, Math.toIntExact(target.byteSize())))
             .moveTo(target);
         return;
       } catch (StorageException.Unavailable e) {
@@ -109,7 +109,7 @@ public final class ReplicatedVolume implements BlockDevice {
   public void write(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
     var data = Payload.copyOf(source);
-    GatewayFutures.await(volume.change(attached -> attached.write(offset, data, false)));
+    GatewayReplies.await(volume.change(attached -> attached.write(offset, data, false)));
     data.release();
   }
 
@@ -145,7 +145,7 @@ public final class ReplicatedVolume implements BlockDevice {
   public void writeThrough(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
     var data = Payload.copyOf(source);
-    GatewayFutures.await(
+    GatewayReplies.await(
         volume.change(attached ->
             honorsAsyncWal
                 ? attached.writeThroughUnlessAsync(offset, data)
@@ -156,20 +156,20 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void flush() throws IOException {
     check(0, 0);
-    GatewayFutures.await(
+    GatewayReplies.await(
         volume.flush(honorsAsyncWal ? AttachedVolume::flushUnlessAsync : AttachedVolume::flush));
   }
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkChange(offset, lengthBytes);
-    GatewayFutures.await(volume.change(attached -> attached.trim(offset, lengthBytes)));
+    GatewayReplies.await(volume.change(attached -> attached.trim(offset, lengthBytes)));
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkChange(offset, lengthBytes);
-    GatewayFutures.await(
+    GatewayReplies.await(
         volume.change(
             attached -> attached.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH)));
   }
@@ -180,7 +180,7 @@ public final class ReplicatedVolume implements BlockDevice {
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     check(offset, lengthBytes);
     for (var piece : ExtentRange.split(geometry, offset, lengthBytes, geometry.extentBlocks())) {
-      var mapped = GatewayFutures.await(volume.mappedBlocks(piece.slot()));
+      var mapped = GatewayReplies.await(volume.mappedBlocks(piece.slot()));
       if (!visit(
           piece, block -> mapped.get(block) ? ExtentState.SHARED : ExtentState.HOLE, visitor)) {
         return;
@@ -198,9 +198,9 @@ public final class ReplicatedVolume implements BlockDevice {
       throws IOException {
     check(offset, lengthBytes);
     for (var piece : ExtentRange.split(geometry, offset, lengthBytes, geometry.extentBlocks())) {
-      var changed = GatewayFutures.await(volume.changedBlocks(piece.slot(), base.volume));
+      var changed = GatewayReplies.await(volume.changedBlocks(piece.slot(), base.volume));
       if (!changed.isEmpty()) {
-        var mapped = GatewayFutures.await(volume.mappedBlocks(piece.slot()));
+        var mapped = GatewayReplies.await(volume.mappedBlocks(piece.slot()));
         if (!visit(piece, block -> changed.get(block) ? state(mapped, block) : null, visitor)) {
           return;
         }
@@ -214,7 +214,7 @@ public final class ReplicatedVolume implements BlockDevice {
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
 
-      GatewayFutures.await(
+      GatewayReplies.await(
           volume
               .close()
               .exceptionally(_ -> Ack.OK)
@@ -232,7 +232,7 @@ public final class ReplicatedVolume implements BlockDevice {
   /// Leaves only the wait for the end of an outage to a blocking call.
   private <T> IoResult resultOf(CompletableFuture<T> completed, Consumer<T> onSuccess) {
     try {
-      onSuccess.accept(GatewayFutures.await(completed));
+      onSuccess.accept(GatewayReplies.await(completed));
       return IoResult.DONE;
     } catch (StorageException.Unavailable e) {
       return waitsForReplicas && isOutage(e) ? IoResult.failed(e) : IoResult.failedFinally(e);

@@ -3,6 +3,7 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ final class VolumeExtentMapCache {
     int first = slots.size();
     int missing = context.geometry().slotCount(sizeBytes) - first;
     if (missing <= 0) {
-      return GatewayContext.done();
+      return ClusterFutures.done();
     }
     return context.then(
         lease.callMaster(
@@ -91,7 +92,7 @@ final class VolumeExtentMapCache {
                   slots.set(index, slot);
                 }
               }
-              return GatewayContext.done();
+              return ClusterFutures.done();
             });
     refreshing.put(index, refreshed);
     return refreshed;

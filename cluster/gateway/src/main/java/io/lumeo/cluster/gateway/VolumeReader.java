@@ -2,6 +2,7 @@ package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
@@ -72,7 +73,7 @@ final class VolumeReader {
     context
         .loop()
         .onComplete(
-            context.all(parts),
+            ClusterFutures.all(parts),
             _ -> context.forward(join(pieces, parts), result),
             failure -> {
               if (failure.code() == Code.DAMAGED && maxBlocks > 1) {
@@ -144,7 +145,7 @@ final class VolumeReader {
     context
         .loop()
         .onComplete(
-            writer == null ? GatewayContext.done() : writer.awaitOverlapping(query.piece()),
+            writer == null ? ClusterFutures.done() : writer.awaitOverlapping(query.piece()),
             _ -> attempt(query, 0, beganNanos, result),
             result::completeExceptionally);
     return result;

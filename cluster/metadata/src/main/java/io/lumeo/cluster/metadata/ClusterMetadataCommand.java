@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
@@ -114,6 +115,9 @@ public sealed interface ClusterMetadataCommand {
   record SetLiveness(String node, boolean up) implements ClusterMetadataCommand {}
 
   record SetMode(String node, NodeMode mode) implements ClusterMetadataCommand {}
+
+  /// Records what the leader knows of a gateway, until [RemoveNode]. Since protocol 1.5.
+  record RecordGateway(ClusterStatus.GatewayInfo gateway) implements ClusterMetadataCommand {}
 
   /// Removes a datanode. Rejected while it holds the only current replica of an extent, or a
   /// current replica of an open extent.

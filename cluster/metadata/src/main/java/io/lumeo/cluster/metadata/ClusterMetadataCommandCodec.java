@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
 import java.io.ByteArrayOutputStream;
@@ -59,9 +60,10 @@ public final class ClusterMetadataCommandCodec {
 
   /// The oldest supported version whose masters can read and enforce the command.
   public static ProtocolVersion requiredVersion(ClusterMetadataCommand command) {
-    return command instanceof ClusterMetadataCommand.ChangeFiles files
-            && (files.change() instanceof ClusterFileChange.SetBucketQuota
-                || files.change() instanceof ClusterFileChange.SetPublicPrefixes)
+    return command instanceof ClusterMetadataCommand.RecordGateway
+            || (command instanceof ClusterMetadataCommand.ChangeFiles files
+                && (files.change() instanceof ClusterFileChange.SetBucketQuota
+                    || files.change() instanceof ClusterFileChange.SetPublicPrefixes))
         ? new ProtocolVersion(1, 5)
         : ProtocolVersion.PREVIOUS;
   }
@@ -89,6 +91,7 @@ public final class ClusterMetadataCommandCodec {
               .list(c.replicas(), each -> write(out, each));
       case ClusterMetadataCommand.SetLiveness c -> out.number(5).text(c.node()).flag(c.up());
       case ClusterMetadataCommand.SetMode c -> out.number(6).text(c.node()).constant(c.mode());
+      case ClusterMetadataCommand.RecordGateway c -> out.number(80).json(c.gateway());
       case ClusterMetadataCommand.RemoveNode c -> out.number(7).text(c.node());
       case ClusterMetadataCommand.SetRepair c ->
           out.number(8).flag(c.rebalancing()).number(c.bytesPerSecond());
@@ -171,6 +174,7 @@ public final class ClusterMetadataCommandCodec {
               ProtocolRecordCodec.readStatus(in), in.number(), in.list(() -> readUsage(in)));
       case 5 -> new ClusterMetadataCommand.SetLiveness(in.text(), in.flag());
       case 6 -> new ClusterMetadataCommand.SetMode(in.text(), in.constant(NodeMode.values()));
+      case 80 -> new ClusterMetadataCommand.RecordGateway(in.json(ClusterStatus.GatewayInfo.class));
       case 7 -> new ClusterMetadataCommand.RemoveNode(in.text());
       case 8 -> new ClusterMetadataCommand.SetRepair(in.flag(), in.number());
       case 9 ->

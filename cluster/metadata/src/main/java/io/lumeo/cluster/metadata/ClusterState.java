@@ -45,11 +45,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -587,6 +589,21 @@ public final class ClusterState {
       }
     }
     return needed;
+  }
+
+  /// Returns the datanodes that must keep running as long as those in maintenance may be stopped.
+  public Set<String> nodesNeededBesideMaintenance() {
+    return new NodeDepartureCheck(tables, this::minReplicas).neededBesideMaintenance();
+  }
+
+  /// Explains why a datanode cannot have a mode now; empty if it can.
+  public Optional<String> modeRefusal(String node, NodeMode mode) {
+    return new NodeDepartureCheck(tables, this::minReplicas).refusal(node, mode);
+  }
+
+  /// Returns the gateways by name, as a leader last recorded them.
+  public SortedMap<String, ClusterStatus.GatewayInfo> gateways() {
+    return Collections.unmodifiableSortedMap(tables.gateways);
   }
 
   /// Returns the ids of the datanodes that are down, without visiting the others.

@@ -97,7 +97,7 @@ class FileMigrationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, only unreleased builds", "6, upgrade Lumeo"})
+  @CsvSource({"3, only unreleased builds", "7, upgrade Lumeo"})
   void onlyANewerFormatAsksForAnUpgrade(int format, String advice) throws IOException {
     var image = new ByteArrayOutputStream();
     new RaftSnapshotFrameCodec()

@@ -10,6 +10,7 @@ import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
@@ -26,21 +27,21 @@ class HolderFormatTest {
     for (var line : recording()) {
       var holder = SerializedHolder.decode(line.get(1)).resolve();
 
-      assertThat(List.of(holder.describe(), holder.toProxy().encode(), Json.writeString(holder)))
+      assertThat(List.of(holder.describe(), holder.serialized().encode(), Json.writeString(holder)))
           .isEqualTo(line);
       assertThat(read("{\"version\":1,\"entries\":[%s]}".formatted(line.get(2))).entries())
           .containsExactly(holder);
     }
     assertThat(recording())
         .<Class<?>>map(line -> SerializedHolder.decode(line.get(1)).resolve().getClass())
-        .hasSameElementsAs(JsonRecordMapper.subtypes(VolumeHolder.class));
+        .hasSameElementsAs(JsonTypes.subtypes(VolumeHolder.class));
   }
 
   @Test
   void everyHolderSurvivesBothFormats() throws IOException {
     RecordSamples.assertRoundTrip(VolumeHolder.class);
     assertThat(RecordSamples.of(VolumeHolder.class))
-        .allMatch(it -> SerializedHolder.decode(it.toProxy().encode()).resolve().equals(it));
+        .allMatch(it -> SerializedHolder.decode(it.serialized().encode()).resolve().equals(it));
   }
 
   @Test

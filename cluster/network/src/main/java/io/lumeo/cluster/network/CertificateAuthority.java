@@ -141,7 +141,7 @@ public final class CertificateAuthority {
     }
   }
 
-  /// Only a CA created by Lumeo 0.1.0 has dates that can matter, and only to other programs.
+  /// The dates matter only to other programs, and those of a newly created CA never do.
   Optional<Problem> validityProblem(Instant now) {
     var from = certificate.getNotBefore().toInstant();
     var to = certificate.getNotAfter().toInstant();

@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
 /// The first message from each end of a connection. All versions must parse it, so it is a text
-/// line, `1.1 0.1.0 4711`, to which later versions may append fields.
+/// line, `PROTOCOL RELEASE INCARNATION`, to which later versions may append fields.
 ///
 /// @param incarnation changes each time a node starts listening; 0 from a client
 public record RpcHandshake(SoftwareVersion software, long incarnation) {

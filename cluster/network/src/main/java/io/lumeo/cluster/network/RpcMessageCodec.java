@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
@@ -32,7 +33,7 @@ final class RpcMessageCodec {
   private static final byte[] EMPTY = {};
   private static final String REQUEST = "request";
   private static final Map<String, Class<?>> REQUESTS =
-      JsonRecordMapper.subtypes(ClusterRequest.class).stream()
+      JsonTypes.subtypes(ClusterRequest.class).stream()
           .collect(Collectors.toUnmodifiableMap(RpcMessageCodec::name, type -> type));
 
   record Failure(
@@ -182,9 +183,7 @@ final class RpcMessageCodec {
 
   /// `DatanodeRequest.PrepareReplicas`
   static String name(Class<?> request) {
-    return JsonRecordMapper.schemaName(request.getNestHost())
-        + "."
-        + JsonRecordMapper.schemaName(request);
+    return JsonTypes.schemaName(request.getNestHost()) + "." + JsonTypes.schemaName(request);
   }
 
   private static FileListingPage listing(RpcFrame frame) throws ClusterException {

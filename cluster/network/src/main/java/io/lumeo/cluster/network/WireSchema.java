@@ -1,8 +1,8 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.problem.SerializationProxy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
@@ -53,7 +53,7 @@ final class WireSchema {
 
   private void trim(@Nullable Object value, @Nullable Object tree) {
     switch (value) {
-      case SerializationProxy.Source<?> source -> trim(source.toProxy(), tree);
+      case VolumeHolder holder -> trim(holder.serialized(), tree);
       case Record item when tree instanceof Map<?, ?> fields -> {
         var names = known.get(RpcMessageCodec.name(item.getClass()));
         for (var component : item.getClass().getRecordComponents()) {

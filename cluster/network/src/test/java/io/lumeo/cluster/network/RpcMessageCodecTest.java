@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.SeededTest;
 import java.io.ByteArrayInputStream;
@@ -43,8 +44,7 @@ class RpcMessageCodecTest {
             reply);
       }
     }
-    assertThat(seen)
-        .containsExactlyInAnyOrderElementsOf(JsonRecordMapper.subtypes(ClusterRequest.class));
+    assertThat(seen).containsExactlyInAnyOrderElementsOf(JsonTypes.subtypes(ClusterRequest.class));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -7,7 +8,7 @@ import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.problem.EnumFallback;
+import io.lumeo.common.json.JsonTypes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -56,7 +57,7 @@ final class WireFormat {
 
   static SortedSet<String> facts() throws IOException {
     var format = new WireFormat();
-    for (var request : JsonRecordMapper.subtypes(ClusterRequest.class)) {
+    for (var request : JsonTypes.subtypes(ClusterRequest.class)) {
       format.add(
           "request", format.visit(request), format.visit(RpcMessageCodec.REPLIES.get(request)));
     }
@@ -92,7 +93,7 @@ final class WireFormat {
     if (type == Payload.class) {
       return visit(MemorySegment.class); // both are the data of a frame
     }
-    var plain = JsonRecordMapper.serializedType((Class<?>) type);
+    var plain = JsonTypes.serializedType((Class<?>) type);
     if (!plain.getName().startsWith("io.lumeo.")) {
       return plain.getSimpleName();
     }
@@ -104,7 +105,7 @@ final class WireFormat {
 
   private void describe(Class<?> type, String name) {
     if (Arrays.stream(type.getFields())
-        .anyMatch(it -> it.isAnnotationPresent(EnumFallback.class))) {
+        .anyMatch(it -> it.isAnnotationPresent(JsonEnumDefaultValue.class))) {
       add("extensible", name);
     } else if (type.isEnum()) {
       var constants = type.getEnumConstants();
@@ -119,13 +120,13 @@ final class WireFormat {
       add("record", name);
       for (var component : type.getRecordComponents()) {
         var need =
-            JsonRecordMapper.isNullable(component)
+            JsonTypes.isNullable(component)
                 ? "nullable"
-                : JsonRecordMapper.isOptional(component) ? "optional" : "required";
+                : JsonTypes.isOptional(component) ? "optional" : "required";
         add("field", name, component.getName(), visit(component.getGenericType()), need);
       }
     } else {
-      JsonRecordMapper.subtypes(type).forEach(subtype -> add("subtype", name, visit(subtype)));
+      JsonTypes.subtypes(type).forEach(subtype -> add("subtype", name, visit(subtype)));
     }
   }
 

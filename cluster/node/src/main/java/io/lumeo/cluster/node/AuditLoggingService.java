@@ -14,6 +14,7 @@ import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -60,7 +61,7 @@ record AuditLoggingService(
                 change.get().kind(),
                 JsonRecordMapper.enumName(from.role()) + " " + from.id(),
                 "rpc",
-                JsonRecordMapper.typeName(operation.getClass()).orElseThrow(),
+                JsonTypes.typeName(operation.getClass()).orElseThrow(),
                 change.get().target(),
                 failure == null
                     ? "done"

@@ -1,10 +1,12 @@
 package io.lumeo.cluster.node;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.cluster.api.SnakeCaseJson;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
@@ -38,7 +40,7 @@ final class MonitoringRoutes {
       String cluster,
       boolean healthy,
       List<String> problems,
-      @OmitIfNull @Nullable List<String> failedComponents) {}
+      @JsonInclude(NON_NULL) @Nullable List<String> failedComponents) {}
 
   MonitoringRoutes(NodeCredentials credentials, EventLoop loop, NodeHealthReporter report) {
     this.credentials = credentials;

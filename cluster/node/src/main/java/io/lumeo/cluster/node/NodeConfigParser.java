@@ -3,9 +3,11 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
+import io.lumeo.common.text.EditedText;
+import io.lumeo.common.text.InvalidQuantityException;
 import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.UnitFormat;
-import java.math.BigDecimal;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +30,6 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 final class NodeConfigParser {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
   private static final Pattern ADDRESS = Pattern.compile("(\\[.+]|[^\\s:]+):(\\d{1,5})");
-  private static final Pattern SIZE = Pattern.compile("(\\d+(?:\\.\\d+)?) ?([A-Za-z]*)");
 
   private final Path file;
   private final Map<?, ?> values;
@@ -45,7 +46,8 @@ final class NodeConfigParser {
     this.values = map;
   }
 
-  static NodeConfigParser of(Path file, byte[] text) throws StorageException {
+  static NodeConfigParser of(Path file, byte[] content) throws IOException {
+    var text = EditedText.decode(file, content);
     return new NodeConfigParser(
         file, file.toString().endsWith(".json") ? json(file, text) : yaml(file, text), "the file");
   }
@@ -97,19 +99,13 @@ final class NodeConfigParser {
     if (text == null) {
       return defaultValue;
     }
-    var size = SIZE.matcher(text);
     try {
-      long bytes =
-          size.matches()
-              ? UnitFormat.toBytes(
-                      new BigDecimal(size.group(1)), size.group(2).isEmpty() ? "B" : size.group(2))
-                  .orElse(-1)
-              : -1;
+      long bytes = UnitFormat.parseSize(text);
       if (bytes >= minBytes) {
         return bytes;
       }
-    } catch (IllegalArgumentException e) {
-      throw invalid(key, String.valueOf(e.getMessage()));
+    } catch (InvalidQuantityException e) {
+      throw invalid(key, e.problem());
     }
     throw invalid(
         key,
@@ -231,19 +227,18 @@ final class NodeConfigParser {
     return InetSocketAddress.createUnresolved(address.group(1), Integer.parseInt(address.group(2)));
   }
 
-  private static @Nullable Object json(Path file, byte[] text) throws StorageException {
+  private static @Nullable Object json(Path file, String text) throws StorageException {
     try {
-      return Json.read(file.toString(), text);
+      return Json.read(file.toString(), text.getBytes(StandardCharsets.UTF_8));
     } catch (InvalidJsonException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
     }
   }
 
   /// The parser's own message would quote the line, which may hold a token.
-  private static @Nullable Object yaml(Path file, byte[] text) throws StorageException {
+  private static @Nullable Object yaml(Path file, String text) throws StorageException {
     try {
-      return new Load(LoadSettings.builder().build())
-          .loadFromString(new String(text, StandardCharsets.UTF_8));
+      return new Load(LoadSettings.builder().build()).loadFromString(text);
     } catch (MarkedYamlEngineException e) {
       throw new StorageException.InvalidArgument(
           "%s:%d: invalid YAML: %s"

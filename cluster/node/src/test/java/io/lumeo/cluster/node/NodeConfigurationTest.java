@@ -116,7 +116,7 @@ class NodeConfigurationTest {
           MASTER   | api_trusted_addresses: localhost   | must be IP addresses
           DATANODE | disks: [{path: /d}]                | 'name' is missing
           DATANODE | disks: [{name: a}, {name: a}]      | must be unique for each disk
-          DATANODE | disks: [{name: a, capacity: much}] | 'capacity' must be a size of at least 64
+          DATANODE | disks: [{name: a, capacity: much}] | 'capacity' is not a size
           DATANODE | disks: [{name: ../a}]              | 'name' must be up to 63 letters
           MASTER   | peers: [m1]                        | 'peers' must be written as host:port, not 'm1'
           GATEWAY  | nbd_address: nowhere               | nbd_address

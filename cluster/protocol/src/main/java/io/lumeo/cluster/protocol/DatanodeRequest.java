@@ -1,8 +1,10 @@
 package io.lumeo.cluster.protocol;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.aio.Payload;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.common.json.OmitIfNull;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
@@ -347,7 +349,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
       int sharedBlocks,
       int mappedBlocks,
       @Nullable ReplicaLabel label,
-      @OmitIfNull @Nullable Boolean performance) {
+      @JsonInclude(NON_NULL) @Nullable Boolean performance) {
     /// Creates a report for a replica in the capacity tier without a label.
     public ReplicaReport(
         long pid,

@@ -1,11 +1,13 @@
 package io.lumeo.cluster.protocol;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
-import io.lumeo.common.json.OmitIfNull;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +54,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
       long incarnation,
       String uri,
       @Nullable NbdTlsListener tls,
-      @OmitIfNull @Nullable String s3) {
+      @JsonInclude(NON_NULL) @Nullable String s3) {
     /// A gateway without TCP ports for NBD and S3.
     public GatewayStatus(String node, String address, String host, long incarnation, String uri) {
       this(node, address, host, incarnation, uri, null, null);

@@ -7,13 +7,13 @@ import java.util.Objects;
 
 /// The release and protocol version that a node runs.
 ///
-/// @param release for example `0.1.0`
+/// @param release `MAJOR.MINOR.PATCH`
 public record SoftwareVersion(String release, ProtocolVersion protocol) {
   /// The version of this build.
   public static final SoftwareVersion CURRENT =
       new SoftwareVersion(readRelease(), ProtocolVersion.CURRENT);
 
-  /// Formats the version like `0.1.0 (protocol 1.1)`.
+  /// Formats the version as `RELEASE (protocol MAJOR.MINOR)`.
   @Override
   public String toString() {
     return "%s (protocol %s)".formatted(release, protocol);

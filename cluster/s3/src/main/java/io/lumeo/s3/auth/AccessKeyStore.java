@@ -237,7 +237,13 @@ public final class AccessKeyStore {
         RemedyAction.LIST_ACCESS_KEYS.of().withInstruction("list the keys with '{command}'"));
   }
 
-  private static String prefix(String limit) throws StorageException {
+  private static String prefix(String typed) throws StorageException {
+    var limit = typed.replaceFirst("\\*$", ""); // as in an IAM policy
+    if (limit.contains("*") || (!limit.equals(typed) && !limit.contains("/"))) {
+      throw new StorageException.InvalidArgument(
+          "invalid key restriction '%s': it is a bucket or a prefix, and * can only end a prefix"
+              .formatted(typed));
+    }
     if (!BucketManager.isValidName(limit.split("/", 2)[0])) {
       throw new StorageException.InvalidArgument(
           "invalid key restriction '%s': expected BUCKET or BUCKET/PREFIX; %s"

@@ -90,6 +90,15 @@ public class AwsSignatureV4Test {
   }
 
   @Test
+  void aPresignedChecksumBindsUnlessItIsThatOfNothing() throws IOException {
+    var beforeTheBody = request("PUT", "/a", "x-amz-checksum-crc32=AAAAAA%3D%3D", Map.of(), "body");
+    var ofTheBody = request("PUT", "/a", "x-amz-checksum-crc32=26gLsg%3D%3D", Map.of(), "body");
+
+    assertThat(beforeTheBody.withQueryHeaders().header("x-amz-checksum-crc32")).isEmpty();
+    assertThat(ofTheBody.withQueryHeaders().header("x-amz-checksum-crc32")).contains("26gLsg==");
+  }
+
+  @Test
   void chunksCannotBeChangedDroppedMovedOrCutOff() throws IOException {
     var whole = String.join("", CHUNKS);
     assertThat(chunked(whole)).isEqualTo("a".repeat(66_560));

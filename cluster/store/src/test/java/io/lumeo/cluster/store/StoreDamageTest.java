@@ -61,8 +61,7 @@ class StoreDamageTest {
     var sectors = disks.usedSectors(part);
     Collections.shuffle(sectors.subList(1, sectors.size()), random);
     int noticed = 0;
-    for (long sector :
-        sectors.subList(0, Math.min(sectors.size(), TestRepetitions.of(3, 25, 400)))) {
+    for (long sector : sectors.subList(0, Math.min(sectors.size(), TestRepetitions.of(25, 400)))) {
       var damaged = disks.copy();
       damaged.flip(part, sector + random.nextInt(ExtentStoreEncoding.SECTOR), random.nextInt(8));
       try {

@@ -19,7 +19,6 @@ import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.property.PropertyForms;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -148,7 +147,11 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
     return volume.options().thick() ? Volume.Kind.THICK : Volume.Kind.THIN;
   }
 
-  private static HealthStatus health(VolumeInfo volume) {
+  private HealthStatus health(VolumeInfo volume) {
+    if (status.stale()) {
+      return new HealthStatus(
+          HealthStatus.State.UNKNOWN, "its replicas cannot be counted without a quorum");
+    }
     int wanted = volume.options().replicas();
     if (volume.fewestReplicas() >= wanted) {
       return HealthStatus.ok();
@@ -209,18 +212,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
     fields.remove("usedBytes");
     fields.put("onDiskBytes", status.space().usedBytes());
     fields.put("datanodes", status.datanodes().size());
-    fields.put(
-        "volumeOptions",
-        PropertyForms.Supported.of(ClusterVolumeOptions.SUPPORTED).volumeOptions().stream()
-            .map(ClusterInventoryMapper::synopsis)
-            .toList());
     return fields;
-  }
-
-  private static String synopsis(PropertyForms.VolumeOption option) {
-    return option.name()
-        + "="
-        + (option.choices().isEmpty() ? "NAME" : String.join("|", option.choices()));
   }
 
   /// Returns the extra fields for `volume show`.

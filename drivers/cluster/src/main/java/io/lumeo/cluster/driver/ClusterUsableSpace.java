@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.ReplicatedSpace;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
 
@@ -13,11 +14,22 @@ import java.util.stream.LongStream;
 /// @param replicas of each byte: the default, or the number of those datanodes if that is smaller
 public record ClusterUsableSpace(long sizeBytes, long freeBytes, int replicas) {
   static ClusterUsableSpace of(ClusterStatus status) {
+    return of(status, acceptsReplicas(status));
+  }
+
+  private static Predicate<ClusterStatus.DatanodeInfo> acceptsReplicas(ClusterStatus status) {
     var unresponsive = status.suspectedDatanodes();
+    return node ->
+        node.up()
+            && node.mode() == NodeMode.IN_SERVICE
+            && !unresponsive.contains(node.status().node());
+  }
+
+  private static ClusterUsableSpace of(
+      ClusterStatus status, Predicate<ClusterStatus.DatanodeInfo> counts) {
     var nodes =
         status.datanodes().stream()
-            .filter(node -> node.up() && node.mode() == NodeMode.IN_SERVICE)
-            .filter(node -> !unresponsive.contains(node.status().node()))
+            .filter(counts)
             .map(ClusterStatus.DatanodeInfo::space)
             .filter(space -> space.validBytes() > 0)
             .toList();
@@ -32,14 +44,19 @@ public record ClusterUsableSpace(long sizeBytes, long freeBytes, int replicas) {
   }
 
   /// Returns the space of the cluster's pool. Its allocated space is reserved in the same
-  /// proportion as the raw space.
+  /// proportion as the raw space. Data counts also while its datanode is away, so only the free
+  /// space shrinks then.
   static ReplicatedSpace ofPool(ClusterStatus status) {
     var usable = of(status);
-    long allocated = usable.sizeBytes - usable.freeBytes;
+    var holding = of(status, acceptsReplicas(status).or(node -> node.extents() > 0));
+    long allocated = holding.sizeBytes - holding.freeBytes;
     long rawAllocated = status.space().allocatedBytes() + status.space().promisedBytes();
     double written = Math.min(1, (double) status.space().usedBytes() / Math.max(1, rawAllocated));
     return new ReplicatedSpace(
-        usable.sizeBytes, allocated, allocated - Math.round(allocated * written), usable.replicas);
+        allocated + usable.freeBytes,
+        allocated,
+        allocated - Math.round(allocated * written),
+        usable.replicas);
   }
 
   /// A datanode holds at most one replica of a byte. So however large the k largest are, the others

@@ -12,7 +12,7 @@ import java.util.Collection;
 import java.util.List;
 
 /// Finds the volumes and directory rules that accept writes with fewer replicas than the default:
-/// those of 0.1.0, and overrides that were not reverted.
+/// those that are older than that default, and overrides that were not reverted.
 final class MinReplicasCheck {
   private MinReplicasCheck() {}
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes the number of leases that a gateway holds
 /// @param uri a gateway's NBD URI, with `{name}` for the volume name
 /// @param s3 the URL of a gateway's S3 endpoint
-/// @param version the last version reported to the leader: `0.1.0 (protocol 1.1)`
+/// @param version the last version reported to the leader: `RELEASE (protocol MAJOR.MINOR)`
 /// @param asyncWal whether it is a datanode known to have `wal_sync_mode: async`
 /// @param performanceTier the space of a datanode's fast disks; null if it has none
 /// @param throttled whether writers have waited for a demotion from that tier within the last

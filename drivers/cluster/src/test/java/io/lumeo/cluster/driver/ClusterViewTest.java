@@ -13,6 +13,7 @@ import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.ReplicatedSpace;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.testing.RecordCopy;
 import java.time.Duration;
@@ -59,6 +60,26 @@ class ClusterViewTest {
         .isEqualTo(new ClusterUsableSpace(80, 0, 3));
     assertThat(usable(small, small)).isEqualTo(new ClusterUsableSpace(80, 80, 2));
     assertThat(usable()).isEqualTo(new ClusterUsableSpace(0, 0, 1));
+  }
+
+  @Test
+  void usedSpaceStaysWhileADatanodeIsAway() {
+    var small = datanode(true, 1000, 90);
+    var full =
+        RecordCopy.of(datanode(true, 1000, 600))
+            .set(ClusterStatus.DatanodeInfo::extents)
+            .to(5)
+            .build();
+    var away =
+        RecordCopy.of(full).set(ClusterStatus.DatanodeInfo::mode).to(NodeMode.MAINTENANCE).build();
+
+    assertThat(poolOf(small, small, small, away).usedBytes())
+        .isEqualTo(poolOf(small, small, small, full).usedBytes());
+  }
+
+  private static ReplicatedSpace poolOf(ClusterStatus.DatanodeInfo... nodes) {
+    return ClusterUsableSpace.ofPool(
+        RecordCopy.of(status(List.of())).set(ClusterStatus::datanodes).to(List.of(nodes)).build());
   }
 
   private static ClusterUsableSpace usable(ClusterStatus.DatanodeInfo... nodes) {

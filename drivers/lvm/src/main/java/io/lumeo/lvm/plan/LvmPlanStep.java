@@ -1,6 +1,8 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.Message;
@@ -34,7 +36,7 @@ public record LvmPlanStep(
     boolean harmless,
     List<Integer> successCodes,
     Duration deadline,
-    @OmitIfNull @Nullable Message message)
+    @JsonInclude(NON_NULL) @Nullable Message message)
     implements LvmPlanStepRecordBuilder.With {
 
   private static final String BACK_UP = "vgcfgbackup";

@@ -24,6 +24,10 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
       PaddedDigest.LEADING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
   private static final int TRAILING_SECTORS =
       PaddedDigest.TRAILING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
+
+  /// Makes `dmsetup` create and remove the device's node if udev has not, as in a container.
+  static final String WITHOUT_UDEV_TOO = "--verifyudev";
+
   private static final String DD_BLOCK_SIZE = "bs=1048576";
 
   private final HostCommandRunner host;
@@ -59,8 +63,8 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
       throws StorageException {
     var create =
         writable
-            ? HostCommand.of("dmsetup", "create", name)
-            : HostCommand.of("dmsetup", "create", name, "--readonly");
+            ? HostCommand.of("dmsetup", "create", name, WITHOUT_UDEV_TOO)
+            : HostCommand.of("dmsetup", "create", name, WITHOUT_UDEV_TOO, "--readonly");
     host.expectSuccess(create.withInput(table(volume, parts)));
   }
 
@@ -203,7 +207,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
 
   /// Removes the device if it exists. Retries while it is briefly open, as by udev.
   static void remove(HostCommandRunner host, String name) throws StorageException {
-    var command = HostCommand.of("dmsetup", "remove", "--retry", name);
+    var command = HostCommand.of("dmsetup", "remove", "--retry", WITHOUT_UDEV_TOO, name);
     var removed = host.run(command);
     if (!removed.succeeded() && host.run(HostCommand.of("dmsetup", "info", name)).succeeded()) {
       throw host.toFailure(command, removed);

@@ -121,7 +121,8 @@ public record MappingDeviceTracker(
         ExtentMappingDevice.Cleanup _ = () -> release(name)) {
       writeMarker(name, Optional.empty());
       host.expectSuccess(
-          HostCommand.of("dmsetup", "create", name, "--readonly")
+          HostCommand.of(
+                  "dmsetup", "create", name, ExtentMappingDevice.WITHOUT_UDEV_TOO, "--readonly")
               .withInput(
                   "0 " + sizeBytes / UnitFormat.SECTOR_BYTES + " linear " + device + " 0\n"));
       return reader.read("/dev/mapper/" + name);

@@ -2,6 +2,7 @@ package io.lumeo.lvm.transfer;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
+import io.lumeo.common.ProgramRequirement;
 import io.lumeo.helper.ThinDeviceTimes;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.DmStatusReader;
@@ -15,6 +16,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ public record ThinDeltaReader(
           "cannot compare %s and %s: they are in different pools"
               .formatted(first.fullName(), second.fullName()));
     }
+    requireCorrectVersion();
     var parser = new ThinDeltaParser(base == null ? 0 : second.sizeBytes());
     var pool = context.volume(first.poolUuid());
     if (context.host().isReadOnly(pool)) {
@@ -63,6 +66,24 @@ public record ThinDeltaReader(
     return new SnapshotDelta(
         VolumeRange.normalize(delta.written(), first.sizeBytes()),
         VolumeRange.normalize(delta.emptied(), first.sizeBytes()));
+  }
+
+  /// Prints the version of `thin_delta`.
+  public static HostCommand versionCommand() {
+    return HostCommand.of("thin_delta", "-V").withTimeout(LvmPlanStep.SHORT_TIMEOUT);
+  }
+
+  /// A wrong delta would give a copy that passes its verification.
+  private void requireCorrectVersion() throws StorageException {
+    var output = host.expectSuccess(versionCommand());
+    var objection =
+        ProgramRequirement.versionIn(output).isEmpty()
+            ? Optional.of("thin_delta prints no version; install thin-provisioning-tools again")
+            : ProgramRequirement.THIN_TOOLS.objection(output);
+    if (objection.isPresent()) {
+      throw new StorageException.Unsupported(
+          "cannot list the blocks of a snapshot on %s: %s".formatted(host.host(), objection.get()));
+    }
   }
 
   /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool

@@ -359,7 +359,7 @@ class ToolOutputTest {
   void mapsCommandErrorsToStorageExceptions() {
     assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(HostCommand.of("lvs")))
         .isInstanceOf(StorageException.CommandFailed.class)
-        .hasMessage("lvs on scripted exited with status 5: last");
+        .hasMessage("lvs on scripted exited with status 5: a; last");
     assertThatThrownBy(
             () -> throwing(new HostCommandException.TimedOut("late")).run(HostCommand.of("lvs")))
         .isInstanceOf(StorageException.TimedOut.class);

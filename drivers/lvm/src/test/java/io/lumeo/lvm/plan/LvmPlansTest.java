@@ -637,7 +637,7 @@ class LvmPlansTest {
         .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("precondition no longer holds");
     assertThat(host.volumes).containsKey(old.uuid);
-    assertThat(other.unfinishedPlans()).isEmpty();
+    assertThat(other.recovery().unfinishedPlans()).isEmpty();
   }
 
   @Test
@@ -789,15 +789,19 @@ class LvmPlansTest {
     assertThatThrownBy(() -> system.apply(plan, new CancellingProgress("rename")))
         .isInstanceOf(StorageException.Cancelled.class);
     assertThat(old.tags).containsExactly(VolumeTags.MANAGED);
-    assertThat(system.unfinishedPlans()).isEmpty();
+    assertThat(system.recovery().unfinishedPlans()).isEmpty();
 
     var data = host.thick("data", 10).with("ext4", "/srv");
     var growth = system.plan(extend(data, 80));
     assertThatThrownBy(() -> system.apply(growth, new CancellingProgress("grow the file system")))
         .isInstanceOf(StorageException.Cancelled.class)
         .hasMessageContaining("cannot be rolled back");
-    assertThat(system.unfinishedPlans()).hasSize(1);
-    assertThat(system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none()).result())
+    assertThat(system.recovery().unfinishedPlans()).hasSize(1);
+    assertThat(
+            system
+                .recovery()
+                .resume(system.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none())
+                .result())
         .isEqualTo(Result.DONE);
     assertThat(data.contentBytes).isEqualTo(80 * MIB);
   }
@@ -809,12 +813,15 @@ class LvmPlansTest {
     breakBefore("old, lumeo-trash-", new Change.Trash(old.uuid, Duration.ofHours(1)));
     assertThat(old.tags).hasSize(3);
 
-    var outcome = system.undo(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
+    var outcome =
+        system
+            .recovery()
+            .undo(system.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
     assertThat(outcome.effects()).containsExactly("the plan was rolled back");
     assertThat(old.tags).containsExactly(VolumeTags.MANAGED);
-    assertThat(system.unfinishedPlans()).isEmpty();
+    assertThat(system.recovery().unfinishedPlans()).isEmpty();
   }
 
   /// The user has kept writing since, and a merge would lose those writes.
@@ -829,13 +836,16 @@ class LvmPlansTest {
         inUse ? "--merge" : "-y", new Change.RollBack(home.uuid, monday.uuid, true, "safety"));
     assertThat(host.find("safety")).isPresent();
 
-    var outcome = system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
+    var outcome =
+        system
+            .recovery()
+            .resume(system.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
     assertThat(host.named("monday").uuid).isEqualTo(monday.uuid);
     assertThat(host.find("safety")).isEmpty();
     assertThat(home.merging).isFalse();
-    assertThat(system.unfinishedPlans()).isEmpty();
+    assertThat(system.recovery().unfinishedPlans()).isEmpty();
   }
 
   @Test
@@ -849,7 +859,7 @@ class LvmPlansTest {
     assertThatThrownBy(() -> apply(again)).hasMessageContaining("interrupted rollback");
     assertThat(host.named("home")).isSameAs(home);
 
-    system.undo(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
+    system.recovery().undo(system.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
     apply(again);
     assertThat(host.named("home")).isNotSameAs(home);
   }
@@ -863,7 +873,10 @@ class LvmPlansTest {
     host.volumes.remove(home.uuid); // lvremove has outlived the process
     List.copyOf(host.volumes.values()).getLast().called("home");
 
-    var outcome = system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
+    var outcome =
+        system
+            .recovery()
+            .resume(system.recovery().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
     assertThat(host.find("safety")).isPresent();
     assertThat(outcome.result()).isEqualTo(Result.DONE);
@@ -874,13 +887,14 @@ class LvmPlansTest {
   void anIrreversiblePartialPlanCanOnlyBeFinished() throws StorageException {
     var data = host.thick("data", 10).with("ext4", "/srv");
     breakBefore("resize2fs", extend(data, 80));
-    var half = system.unfinishedPlans().getFirst();
+    var half = system.recovery().unfinishedPlans().getFirst();
 
-    assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
+    assertThatThrownBy(() -> system.recovery().undo(half, ProgressMonitor.none()))
         .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("'extend vg/data to 80 MiB' is irreversible; finish the plan");
-    assertThat(system.resume(half, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
-    assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
+    assertThat(system.recovery().resume(half, ProgressMonitor.none()).result())
+        .isEqualTo(Result.DONE);
+    assertThatThrownBy(() -> system.recovery().undo(half, ProgressMonitor.none()))
         .isInstanceOf(StorageException.Refused.class)
         .hasMessageContaining("nothing to roll back");
   }

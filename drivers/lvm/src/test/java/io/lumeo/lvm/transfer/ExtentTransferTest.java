@@ -85,6 +85,7 @@ class ExtentTransferTest {
     private final Map<String, List<String>> tables = new HashMap<>();
     private boolean discards = true;
     private boolean isCut;
+    String version = "0.9.0";
     private String delta = "";
 
     @Override
@@ -112,6 +113,9 @@ class ExtentTransferTest {
           yield isZero(bytes) ? ok("") : new CommandResult(1, "", "", Duration.ZERO, false);
         }
         case "thin_delta" -> {
+          if (a.contains("-V")) {
+            yield ok(version);
+          }
           hand(command, delta.getBytes(UTF_8));
           yield ok("");
         }
@@ -278,7 +282,7 @@ class ExtentTransferTest {
     var expected = new byte[(int) (3 * BLOCK)];
     System.arraycopy(content, (int) BLOCK, expected, 0, (int) BLOCK);
     System.arraycopy(content, (int) (5 * BLOCK), expected, (int) BLOCK, (int) (2 * BLOCK));
-    try (var open = lvm.open(monday.uuid, parts, false)) {
+    try (var open = lvm.data().open(monday.uuid, parts, false)) {
       assertThat(monday.active).isTrue();
       assertThat(open.sizeBytes()).isEqualTo(3 * BLOCK);
       assertThat(open.read(SECTOR, 1024).array())
@@ -314,7 +318,7 @@ class ExtentTransferTest {
     var first = begin("first", null);
     assertThat(VolumeTags.isIncompleteCopy(volume(first).tags())).isTrue();
     var bytes = some((int) (2 * BLOCK), 2);
-    try (var open = lvm.open(first, List.of(new VolumeRange(2 * BLOCK, 2 * BLOCK)), true)) {
+    try (var open = lvm.data().open(first, List.of(new VolumeRange(2 * BLOCK, 2 * BLOCK)), true)) {
       open.write(0, ByteBuffer.wrap(bytes, 0, (int) BLOCK));
       open.write(BLOCK, ByteBuffer.wrap(bytes, (int) BLOCK, (int) BLOCK));
       assertThat(open.digest()).isEqualTo(checksumOf(bytes));
@@ -327,7 +331,7 @@ class ExtentTransferTest {
     assertThat(copy.origin()).isEqualTo("far-home");
     assertThat(VolumeTags.copySourceIn(copy.tags())).contains("far-first");
     assertThat(VolumeTags.createdIn(copy.tags())).contains(NOW);
-    assertThatThrownBy(() -> lvm.open(first, List.of(new VolumeRange(0, BLOCK)), true))
+    assertThatThrownBy(() -> lvm.data().open(first, List.of(new VolumeRange(0, BLOCK)), true))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("cannot write to");
     assertThat(lvm.plan(new Change.CompleteCopy(first)).isEmpty()).isTrue();
@@ -351,7 +355,7 @@ class ExtentTransferTest {
       mapper.discards = discards;
       var content = some(8 << 20, 3);
       mapper.contents.put("/dev/vg/copy", content.clone());
-      try (var open = lvm.open(copy, parts, true)) {
+      try (var open = lvm.data().open(copy, parts, true)) {
         open.zero();
       }
       Arrays.fill(content, (int) BLOCK, (int) (3 * BLOCK), (byte) 0);
@@ -371,9 +375,9 @@ class ExtentTransferTest {
   /// A leftover device invisibly keeps the snapshot open.
   @Test
   void releasesLeftoversOfAKilledProcess() throws StorageException {
-    var left = lvm.open(monday.uuid, List.of(new VolumeRange(0, BLOCK)), false);
+    var left = lvm.data().open(monday.uuid, List.of(new VolumeRange(0, BLOCK)), false);
     assertThat(mapper.tables).hasSize(1);
-    assertThat(system().unfinishedPlans(system().basicInventory())).isEmpty();
+    assertThat(system().recovery().unfinishedPlans(system().basicInventory())).isEmpty();
     assertThat(mapper.tables).as("somebody reads it").hasSize(1);
     left.close();
     mapper.tables.put("lumeo-parts-left", List.of("0 8192 zero"));
@@ -387,7 +391,7 @@ class ExtentTransferTest {
             "lumeo-parts-left",
             Optional.of(
                 new MappingDeviceTracker.InactiveVolume(SimulatedHost.GROUP_UUID, monday.uuid)));
-    assertThat(system().unfinishedPlans(system().basicInventory())).isEmpty();
+    assertThat(system().recovery().unfinishedPlans(system().basicInventory())).isEmpty();
     assertThat(mapper.tables).isEmpty();
     assertThat(monday.active).isFalse();
   }
@@ -409,25 +413,33 @@ class ExtentTransferTest {
           </diff>
         </superblock>
         """;
-    assertThat(lvm.delta(tuesday.uuid, monday.uuid))
+    assertThat(lvm.data().delta(tuesday.uuid, monday.uuid))
         .isEqualTo(
             new SnapshotDelta(
                 List.of(new VolumeRange(5 * BLOCK, 3 * BLOCK), new VolumeRange(127 * BLOCK, BLOCK)),
                 List.of(new VolumeRange(10 * BLOCK, BLOCK))));
-    assertThat(lvm.delta(tuesday.uuid, null).written())
+    assertThat(lvm.data().delta(tuesday.uuid, monday.uuid, 8 * BLOCK, 1))
+        .as("one page")
+        .isEqualTo(new SnapshotDelta(List.of(), List.of(new VolumeRange(10 * BLOCK, BLOCK))));
+    assertThat(lvm.data().delta(tuesday.uuid, null).written())
         .as("all that it has")
         .startsWith(new VolumeRange(0, 8 * BLOCK));
     // Data from before a shrink reappears, and was not in the base.
     monday.extents = 1;
-    assertThat(lvm.delta(tuesday.uuid, monday.uuid).written())
+    assertThat(lvm.data().delta(tuesday.uuid, monday.uuid).written())
         .as("what lies behind the end of the base")
         .isEqualTo(
             List.of(
                 new VolumeRange(5 * BLOCK, 3 * BLOCK), new VolumeRange(80 * BLOCK, 48 * BLOCK)));
     mapper.delta = "thin_delta: unknown option";
-    assertThatThrownBy(() -> lvm.delta(tuesday.uuid, monday.uuid))
+    assertThatThrownBy(() -> lvm.data().delta(tuesday.uuid, monday.uuid))
         .isInstanceOf(CommandFailed.class)
         .hasMessageContaining("thin-provisioning-tools");
+
+    mapper.version = "thin_delta 1.0.4";
+    assertThatThrownBy(() -> lvm.data().delta(tuesday.uuid, monday.uuid))
+        .isInstanceOf(StorageException.Unsupported.class)
+        .hasMessageContaining("install 1.0.6");
   }
 
   /// A database's daily changes can be millions of runs.
@@ -454,21 +466,21 @@ class ExtentTransferTest {
   void rejectsThickVolumes() {
     host.thick("root", 2);
     var classic = host.classic("root-snap", "root", 2);
-    assertThatThrownBy(() -> lvm.delta(classic.uuid, null))
+    assertThatThrownBy(() -> lvm.data().delta(classic.uuid, null))
         .isInstanceOf(Unsupported.class)
         .hasMessageContaining("is not thin");
     var outside = host.thin("outside", "pool", 2).of("root");
-    assertThatThrownBy(() -> lvm.delta(outside.uuid, null))
+    assertThatThrownBy(() -> lvm.data().delta(outside.uuid, null))
         .isInstanceOf(Unsupported.class)
         .hasMessageContaining("external origin");
     host.thin("later", "pool", 2).of("outside");
-    assertThatThrownBy(() -> lvm.delta(host.find("later").orElseThrow().uuid, null))
+    assertThatThrownBy(() -> lvm.data().delta(host.find("later").orElseThrow().uuid, null))
         .as("the snapshot of such a volume shows it too")
         .isInstanceOf(Unsupported.class)
         .hasMessageContaining("external origin vg/root");
     var other = host.pool("other", 10);
     var there = host.thin("there", other.name, 2);
-    assertThatThrownBy(() -> lvm.delta(there.uuid, monday.uuid))
+    assertThatThrownBy(() -> lvm.data().delta(there.uuid, monday.uuid))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("in different pools");
   }

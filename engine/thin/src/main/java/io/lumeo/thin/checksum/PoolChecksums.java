@@ -9,6 +9,8 @@ import io.lumeo.block.StorageException;
 import java.io.Flushable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /// Keeps a pool's checksums consistent with its data through crashes. Thread-safe.
@@ -114,6 +116,15 @@ public final class PoolChecksums {
   public void endRecovery() throws IOException {
     sync();
     intents.clearInherited();
+  }
+
+  /// Returns the checksums of whole pages of the data file, unless one of them is missing or stale.
+  Optional<int[]> recorded(long offset, long lengthBytes) throws StorageException {
+    var recorded = table.get(offset, pagesIn(lengthBytes));
+    return mayBeStale(offset, offset + lengthBytes)
+            || Arrays.stream(recorded).anyMatch(checksum -> checksum == UNKNOWN)
+        ? Optional.empty()
+        : Optional.of(recorded);
   }
 
   /// Returns the stored form of the checksums of whole pages.

@@ -70,6 +70,14 @@ public final class VerifiedDisk implements BlockDevice {
     return new PageRepairer(this);
   }
 
+  /// Returns the checksums that a read of whole pages would have to match, unless one is unknown or
+  /// a page is known to be damaged.
+  public Optional<int[]> recordedChecksums(long offset, long lengthBytes) throws StorageException {
+    return errors.rangesIn(offset, offset + lengthBytes).isEmpty()
+        ? checksums.recorded(offset, lengthBytes)
+        : Optional.empty();
+  }
+
   /// Returns the disk itself, for blocks whose checksums [may be stale][PoolChecksums#mayBeStale].
   public BlockDevice unverified() {
     return disk;
@@ -226,6 +234,11 @@ public final class VerifiedDisk implements BlockDevice {
   @Override
   public boolean hasBlockingWrites() {
     return disk.hasBlockingWrites();
+  }
+
+  @Override
+  public boolean findsHolesQuickly() {
+    return disk.findsHolesQuickly();
   }
 
   @Override

@@ -121,6 +121,11 @@ public final class DiskMirror implements BlockDevice {
   }
 
   @Override
+  public boolean findsHolesQuickly() {
+    return source.findsHolesQuickly();
+  }
+
+  @Override
   public void prefetch(long offset, long lengthBytes) {
     source.prefetch(offset, lengthBytes);
   }

@@ -102,6 +102,11 @@ public final class PoolDisk implements BlockDevice {
     return device.hasBlockingWrites();
   }
 
+  @Override
+  public boolean findsHolesQuickly() {
+    return device.findsHolesQuickly();
+  }
+
   /// Leaves out known bad ranges, since each failed read is slow and wears the disk.
   @Override
   public void prefetch(long offset, long lengthBytes) {

@@ -17,6 +17,7 @@ import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -99,6 +100,11 @@ public final class ChecksumManager {
       damage.locateAll();
     }
     return step;
+  }
+
+  /// See [VerifiedDisk#recordedChecksums].
+  public Optional<int[]> recorded(long dataOffset, long lengthBytes) throws StorageException {
+    return data.recordedChecksums(dataOffset, lengthBytes);
   }
 
   /// Records that the data has been compared with its backups since its checksums were computed.

@@ -36,8 +36,7 @@ final class OriginChecksumStore {
   synchronized void save(String digest, OriginChecksums checksums) {
     var file = catalog.get();
     try {
-      VolumeCatalog.replaceFile(
-              file.resolveSibling(prefix(file) + digest), checksums.encode(digest))
+      CatalogFiles.replaceFile(file.resolveSibling(prefix(file) + digest), checksums.encode(digest))
           .close();
     } catch (IOException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot store the checksums of an external origin", e);

@@ -51,8 +51,8 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     return catalog.resolveSibling(catalog.getFileName() + ".checksums");
   }
 
-  /// The file of the [mapping log][io.lumeo.thin.MappingLogStore], which the first mount or guest
-  /// creates.
+  /// The file of the [mapping log][io.lumeo.thin.log.MappingLogStore], which the first mount or
+  /// guest creates.
   public Path mappingLog() {
     return catalog.resolveSibling(catalog.getFileName() + ".redo");
   }

@@ -167,7 +167,7 @@ public final class PoolMove implements Closeable {
       target.run(
           Deadline.SYNC,
           () -> {
-            VolumeCatalog.replaceFile(files.catalog(), catalog).close();
+            CatalogFiles.replaceFile(files.catalog(), catalog).close();
             VolumeCatalog.syncDirectory(files.catalog());
           });
       hooks.afterStep();

@@ -1,38 +1,44 @@
 package io.lumeo.thin.volume;
 
+import static io.lumeo.thin.volume.CatalogFiles.TEMPORARY_SUFFIX;
+import static io.lumeo.thin.volume.CatalogFiles.replaceFile;
+import static io.lumeo.thin.volume.CatalogFiles.runUninterruptibly;
+import static io.lumeo.thin.volume.CatalogFiles.writeFully;
+import static io.lumeo.thin.volume.CatalogLines.RECORD_OFFSET;
+import static io.lumeo.thin.volume.CatalogLines.endOfLine;
+import static io.lumeo.thin.volume.CatalogLines.hasValidChecksum;
+import static io.lumeo.thin.volume.CatalogLines.line;
+import static io.lumeo.thin.volume.CatalogRecords.HOLDERS;
+import static io.lumeo.thin.volume.CatalogRecords.SHUTDOWN_RECORD;
+import static io.lumeo.thin.volume.CatalogRecords.directoryInode;
+import static io.lumeo.thin.volume.CatalogRecords.fields;
+import static io.lumeo.thin.volume.CatalogRecords.format;
+import static io.lumeo.thin.volume.CatalogRecords.parseShutdownRecord;
+import static io.lumeo.thin.volume.CatalogRecords.required;
+
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.block.holder.SerializedHolder;
 import io.lumeo.block.holder.VolumeHolders;
-import io.lumeo.thin.AutoExtendConfig;
-import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolShutdownRecord;
 import io.lumeo.thin.ThinDeviceId;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
-import java.nio.ByteBuffer;
-import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -40,17 +46,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.StringJoiner;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// A file next to a pool that stores the data missing from the kernel's format: the names, sizes,
@@ -83,24 +82,10 @@ import org.jspecify.annotations.Nullable;
 public final class VolumeCatalog implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(VolumeCatalog.class.getName());
-  private static final String TEMPORARY_SUFFIX = ".new";
   private static final String HEADER = "lumeo-catalog 3";
 
   /// The same format, in a pool that a release without checksums may write to.
   private static final String HEADER_WITHOUT_CHECKSUMS = "lumeo-catalog 2";
-
-  private static final String SHUTDOWN_RECORD = "closed";
-  private static final String HOLDERS = "holders";
-
-  /// Marks a timeout that a user has set. Releases up to 0.4.0 also stored their default.
-  private static final String TIMEOUT_IS_SET = "no-space-timeout-set";
-
-  private static final Duration FORMER_DEFAULT_TIMEOUT = Duration.ofSeconds(60);
-
-  /// The offset of the record in a line, after the checksum and a space.
-  private static final int RECORD_OFFSET = 9;
-
-  private static final char[] HEX_DIGITS = "0123456789abcdef".toCharArray();
 
   /// The number of obsolete lines that triggers compaction, if they also outnumber the live
   /// entries.
@@ -114,8 +99,6 @@ public final class VolumeCatalog implements Closeable {
 
   /// Separates the records of one line. It is escaped in values.
   private static final String RECORD_SEPARATOR = ";";
-
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_.:,/@=-]*");
 
   /// The catalog entry of one device.
   ///
@@ -314,29 +297,6 @@ public final class VolumeCatalog implements Closeable {
     }
   }
 
-  private static int endOfLine(byte[] content, int begin) {
-    int end = begin;
-    while (end < content.length && content[end] != '\n') {
-      end++;
-    }
-    return end;
-  }
-
-  private static boolean hasValidChecksum(byte[] content, int begin, int end) {
-    if (end - begin <= RECORD_OFFSET || content[begin + RECORD_OFFSET - 1] != ' ') {
-      return false;
-    }
-    var crc = new CRC32C();
-    crc.update(content, begin + RECORD_OFFSET, end - begin - RECORD_OFFSET);
-    long checksum = crc.getValue();
-    for (int i = begin + RECORD_OFFSET - 2; i >= begin; i--, checksum >>= 4) {
-      if (content[i] != HEX_DIGITS[(int) checksum & 0xf]) {
-        return false;
-      }
-    }
-    return true;
-  }
-
   /// Rejects a file that does not start with the header or a torn prefix of it.
   private void requireCatalog(boolean hasHeader, byte[] content) throws StorageException {
     var text = new String(content, StandardCharsets.UTF_8);
@@ -382,7 +342,7 @@ public final class VolumeCatalog implements Closeable {
     switch (type) {
       case "put" -> {
         var fields = fields(record, space);
-        var entry = entry(fields);
+        var entry = CatalogRecords.entry(fields);
         apply(entry);
       }
       case "drop" -> {
@@ -400,11 +360,13 @@ public final class VolumeCatalog implements Closeable {
           deletions.add(new ThinDeviceId(Integer.parseInt(record.substring(space + 1))));
       case "rollback" -> {
         var fields = fields(record, space);
-        apply(new PendingRollback(entry(fields), Integer.parseInt(required(fields, "at"))));
+        apply(
+            new PendingRollback(
+                CatalogRecords.entry(fields), Integer.parseInt(required(fields, "at"))));
       }
       case "options" -> {
         var fields = fields(record, space);
-        options = options(fields);
+        options = CatalogRecords.options(fields);
         dataBlockBytes = Long.parseLong(fields.getOrDefault("block-size", "0"));
         changeCount = Long.parseLong(required(fields, "changes")) - 1;
         hasFullHistory |= changeCount < 0;
@@ -549,13 +511,13 @@ public final class VolumeCatalog implements Closeable {
   /// Stores the entries non-atomically: a power failure may leave any subset.
   void put(Collection<Entry> changed) throws IOException {
     if (!changed.isEmpty()) {
-      put(changed, changed.stream().map(this::format).toList());
+      put(changed, changed.stream().map(CatalogRecords::format).toList());
     }
   }
 
   /// Stores the entries atomically.
   void putAtomically(Collection<Entry> changed) throws IOException {
-    var records = changed.stream().map(this::format).toList();
+    var records = changed.stream().map(CatalogRecords::format).toList();
     put(changed, List.of(String.join(RECORD_SEPARATOR, records)));
   }
 
@@ -601,7 +563,7 @@ public final class VolumeCatalog implements Closeable {
   }
 
   void setOptions(PoolOptions changed) throws IOException {
-    write(List.of(format(changed, changeCount + 1)));
+    write(List.of(format(changed, changeCount + 1, uuid, dataBlockBytes)));
     options = changed;
   }
 
@@ -761,32 +723,6 @@ public final class VolumeCatalog implements Closeable {
     }
   }
 
-  /// A write that is safe to repeat.
-  @FunctionalInterface
-  private interface RetryableWrite {
-    void run() throws IOException;
-  }
-
-  /// Retries a write that an interrupt aborted by closing the channel, so that no change is left
-  /// half done. Restores the interrupt status afterwards.
-  private static void runUninterruptibly(RetryableWrite write) throws IOException {
-    boolean interrupted = false;
-    try {
-      while (true) {
-        try {
-          write.run();
-          return;
-        } catch (ClosedByInterruptException _) {
-          interrupted |= Thread.interrupted();
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
   /// After a failure the file's tail is unknown, so the next change rewrites the file.
   private void append(byte[] bytes) throws IOException {
     var to = channel;
@@ -819,14 +755,6 @@ public final class VolumeCatalog implements Closeable {
     Arrays.fill(padded, bytes.length, padded.length, (byte) ' ');
     writeFully(to, padded, end);
     to.force(false);
-  }
-
-  private static void writeFully(FileChannel channel, byte[] bytes, long position)
-      throws IOException {
-    var buffer = ByteBuffer.wrap(bytes);
-    while (buffer.hasRemaining()) {
-      channel.write(buffer, position + buffer.position());
-    }
   }
 
   /// Translates a write failure, identifying a full disk because the user can fix that.
@@ -883,7 +811,7 @@ public final class VolumeCatalog implements Closeable {
   /// The content of a file with the live records and `more`.
   byte[] compacted(Path target, List<String> more) throws IOException {
     int live = liveLines();
-    var before = format(options, changeCount - live);
+    var before = format(options, changeCount - live, uuid, dataBlockBytes);
     var text = new StringBuilder(line(HEADER)).append(line(before));
     entries.values().forEach(entry -> text.append(line(format(entry))));
     rollbacks.values().forEach(rollback -> text.append(line(format(rollback))));
@@ -895,40 +823,6 @@ public final class VolumeCatalog implements Closeable {
     }
     more.forEach(record -> text.append(line(record)));
     return text.toString().getBytes(StandardCharsets.UTF_8);
-  }
-
-  /// Replaces a catalog atomically, and returns the new file, open for writing.
-  static FileChannel replaceFile(Path path, byte[] bytes) throws IOException {
-    var name = String.valueOf(path.getFileName());
-    var temporary = name + TEMPORARY_SUFFIX;
-    try (var dir = TrustedDirectory.openParentOf(path)) {
-      var fresh = dir.create(temporary, TrustedDirectory.PRIVATE);
-      try {
-        dir.chownToOwner(temporary);
-        disableCopyOnWrite(dir, temporary);
-        writeFully(fresh, bytes, 0);
-        fresh.force(true);
-        dir.rename(temporary, name);
-        return fresh;
-      } catch (IOException e) {
-        fresh.close();
-        dir.delete(temporary);
-        throw e;
-      }
-    }
-  }
-
-  /// Otherwise an append to the last block would need space beyond the reserve.
-  private static void disableCopyOnWrite(TrustedDirectory dir, String name) {
-    try (var device = dir.openDevice(name, FileDevice.AccessMode.READ_WRITE)) {
-      device.disableCopyOnWrite();
-    } catch (IOException e) {
-      LOG.log(
-          System.Logger.Level.DEBUG,
-          "cannot disable copy-on-write for {0}: {1}",
-          name,
-          e.getMessage());
-    }
   }
 
   /// Syncs the directory that contains `file`.
@@ -945,256 +839,5 @@ public final class VolumeCatalog implements Closeable {
       channel.close();
       channel = null;
     }
-  }
-
-  // Records
-
-  private static String line(String record) {
-    var crc = new CRC32C();
-    crc.update(record.getBytes(StandardCharsets.UTF_8));
-    return HexFormat.of().toHexDigits(crc.getValue(), RECORD_OFFSET - 1) + ' ' + record + '\n';
-  }
-
-  private String format(Entry entry) {
-    return "put" + join(fields(entry));
-  }
-
-  private static String format(ThinDeviceId id, VolumeHolders record, Path catalog)
-      throws IOException {
-    var list =
-        record.entries().stream().map(it -> it.toProxy().encode()).collect(Collectors.joining(","));
-    return HOLDERS
-        + join(
-            new TreeMap<>(
-                Map.of("id", id.toString(), "directory", directoryInode(catalog), "list", list)));
-  }
-
-  private static String directoryInode(Path catalog) throws IOException {
-    return String.valueOf(
-        Files.getAttribute(catalog.toAbsolutePath().resolveSibling("."), "unix:ino"));
-  }
-
-  private String format(PendingRollback rollback) {
-    var fields = fields(rollback.entry());
-    fields.put("at", Integer.toString(rollback.snapshotTime()));
-    return "rollback" + join(fields);
-  }
-
-  private static String format(PoolShutdownRecord shutdownRecord) {
-    var checksums = new StringJoiner(",");
-    new TreeMap<>(shutdownRecord.checksums())
-        .forEach((block, checksum) -> checksums.add(block + ":" + Integer.toHexString(checksum)));
-    var fields = new TreeMap<String, String>();
-    fields.put("mapping-root", Long.toString(shutdownRecord.mappingRoot()));
-    fields.put("details-root", Long.toString(shutdownRecord.detailsRoot()));
-    fields.put("checksums", checksums.toString());
-    return SHUTDOWN_RECORD + join(fields);
-  }
-
-  private static PoolShutdownRecord parseShutdownRecord(Map<String, String> fields) {
-    var checksums = new HashMap<Long, Integer>();
-    for (var pair : required(fields, "checksums").split(",", -1)) {
-      int colon = pair.indexOf(':');
-      checksums.put(
-          Long.parseLong(pair.substring(0, colon)),
-          Integer.parseUnsignedInt(pair.substring(colon + 1), 16));
-    }
-    return new PoolShutdownRecord(
-        Long.parseLong(required(fields, "mapping-root")),
-        Long.parseLong(required(fields, "details-root")),
-        checksums);
-  }
-
-  private Map<String, String> fields(Entry entry) {
-    var volume = entry.volume();
-    var fields = new TreeMap<String, String>();
-    fields.put("id", volume.id().toString());
-    fields.put("name", volume.name());
-    fields.put("size", Long.toString(volume.sizeBytes()));
-    fields.put("kind", volume.kind().name());
-    fields.put("transaction", Long.toString(entry.transactionId()));
-    fields.put("time", Integer.toString(entry.creationTime()));
-    if (entry.settledTime() != entry.creationTime()) {
-      fields.put("settled", Integer.toString(entry.settledTime()));
-    }
-    putIfPresent(fields, "origin", volume.origin());
-    putIfPresent(fields, "origin-id", entry.originId());
-    putIfPresent(fields, "created", volume.createdAt());
-    putIfPresent(fields, "quota", volume.quotaBytes());
-    putIfPresent(fields, "external", volume.externalOrigin());
-    var fingerprint = volume.originFingerprint();
-    if (fingerprint != null) {
-      fields.put("external-digest", fingerprint.digest());
-      putIfPresent(fields, "external-stamp", fingerprint.stamp());
-    }
-    putIfPresent(fields, "uuid", volume.restoredUuid());
-    if (!volume.lostRanges().isEmpty()) {
-      fields.put(
-          "lost",
-          volume.lostRanges().stream()
-              .map(range -> range.begin() + ":" + range.end() + ":" + range.source())
-              .collect(Collectors.joining(",")));
-    }
-    if (!volume.tags().isEmpty()) {
-      fields.put("tags", String.join(",", volume.tags()));
-    }
-    return fields;
-  }
-
-  private Entry entry(Map<String, String> fields) {
-    var created = fields.get("created");
-    var quota = fields.get("quota");
-    var digest = fields.get("external-digest");
-    var volume =
-        new ThinVolume(
-            required(fields, "name"),
-            new ThinDeviceId(Integer.parseInt(required(fields, "id"))),
-            Long.parseLong(required(fields, "size")),
-            ThinVolume.Kind.valueOf(required(fields, "kind")),
-            fields.get("origin"),
-            created == null ? null : Instant.parse(created),
-            tags(fields.get("tags")),
-            quota == null ? null : Long.valueOf(quota),
-            fields.get("external"),
-            digest == null ? null : new OriginFingerprint(digest, fields.get("external-stamp")),
-            fields.get("uuid"),
-            lostRanges(fields.get("lost")));
-    var originId = fields.get("origin-id");
-    return new Entry(
-        volume,
-        Long.parseLong(required(fields, "transaction")),
-        Integer.parseInt(required(fields, "time")),
-        originId == null ? null : new ThinDeviceId(Integer.parseInt(originId)),
-        Integer.parseInt(fields.getOrDefault("settled", required(fields, "time"))));
-  }
-
-  private static List<LostRange> lostRanges(@Nullable String joined) {
-    return joined == null
-        ? List.of()
-        : Stream.of(joined.split(",", -1))
-            .map(range -> range.split(":", -1))
-            .map(parts ->
-                new LostRange(
-                    Long.parseLong(parts[0]), Long.parseLong(parts[1]), Long.parseLong(parts[2])))
-            .toList();
-  }
-
-  private static SortedSet<String> tags(@Nullable String joined) {
-    return joined == null
-        ? Collections.emptySortedSet()
-        : Collections.unmodifiableSortedSet(new TreeSet<>(List.of(joined.split(","))));
-  }
-
-  private String format(PoolOptions options, long changes) {
-    var fields = new TreeMap<String, String>();
-    fields.put("changes", Long.toString(changes));
-    fields.put("uuid", uuid().toString());
-    if (dataBlockBytes != 0) {
-      fields.put("block-size", Long.toString(dataBlockBytes));
-    }
-    fields.put("low-water-blocks", Long.toString(options.lowWaterBlocks()));
-    fields.put("zero", Boolean.toString(options.zeroNewBlocks()));
-    fields.put("discard", options.discard().name());
-    fields.put("read-only", Boolean.toString(options.readOnly()));
-    fields.put("error-if-no-space", Boolean.toString(options.errorIfNoSpace()));
-    fields.put("no-space-timeout", options.noSpaceTimeout().toString());
-    if (options.noSpaceTimeout().isPositive()) {
-      fields.put(TIMEOUT_IS_SET, "true");
-    }
-    fields.put("commit-period", options.commitPeriod().toString());
-    fields.put("metadata-cache", Long.toString(options.metadataCacheBytes()));
-    if (options.reserveSpace()) {
-      fields.put("reserve-space", "true");
-    }
-    var extension = options.autoExtension();
-    if (extension != null) {
-      switch (extension.step()) {
-        case AutoExtendConfig.Fixed(long bytes) -> fields.put("extend-step", Long.toString(bytes));
-        case AutoExtendConfig.Proportional(int threshold, int step) -> {
-          fields.put("extend-at-percent", Integer.toString(threshold));
-          fields.put("extend-by-percent", Integer.toString(step));
-        }
-      }
-      fields.put("extend-maximum", Long.toString(extension.maximumBytes()));
-    }
-    return "options" + join(fields);
-  }
-
-  private static PoolOptions options(Map<String, String> fields) {
-    var step = extensionStep(fields);
-    return new PoolOptions(
-        Long.parseLong(required(fields, "low-water-blocks")),
-        Boolean.parseBoolean(required(fields, "zero")),
-        DiscardMode.valueOf(required(fields, "discard")),
-        Boolean.parseBoolean(required(fields, "read-only")),
-        Boolean.parseBoolean(required(fields, "error-if-no-space")),
-        noSpaceTimeout(fields),
-        step == null
-            ? null
-            : new AutoExtendConfig(step, Long.parseLong(required(fields, "extend-maximum"))),
-        Long.parseLong(required(fields, "metadata-cache")),
-        Duration.parse(required(fields, "commit-period")),
-        Boolean.parseBoolean(fields.get("reserve-space")));
-  }
-
-  private static Duration noSpaceTimeout(Map<String, String> fields) {
-    var stored = Duration.parse(required(fields, "no-space-timeout"));
-    return stored.equals(FORMER_DEFAULT_TIMEOUT) && !fields.containsKey(TIMEOUT_IS_SET)
-        ? PoolOptions.DEFAULT.noSpaceTimeout()
-        : stored;
-  }
-
-  private static AutoExtendConfig.@Nullable Step extensionStep(Map<String, String> fields) {
-    var threshold = fields.get("extend-at-percent");
-    if (threshold != null) {
-      return new AutoExtendConfig.Proportional(
-          Integer.parseInt(threshold), Integer.parseInt(required(fields, "extend-by-percent")));
-    }
-    var bytes = fields.get("extend-step");
-    return bytes == null ? null : new AutoExtendConfig.Fixed(Long.parseLong(bytes));
-  }
-
-  private static void putIfPresent(Map<String, String> fields, String key, @Nullable Object value) {
-    if (value != null) {
-      fields.put(key, value.toString());
-    }
-  }
-
-  private static String required(Map<String, String> fields, String key) {
-    var value = fields.get(key);
-    if (value == null) {
-      throw new IllegalArgumentException("missing field " + key);
-    }
-    return value;
-  }
-
-  private static String join(Map<String, String> fields) {
-    var text = new StringBuilder();
-    fields.forEach((key, value) -> text.append(' ').append(key).append('=').append(encode(value)));
-    return text.toString();
-  }
-
-  /// Keeps values human-readable: encodes only those that contain separators or could be mistaken
-  /// for encoded text.
-  private static String encode(String value) {
-    return PLAIN.matcher(value).matches()
-        ? value
-        : URLEncoder.encode(value, StandardCharsets.UTF_8);
-  }
-
-  /// Parses the `key=value` fields after the first space, which is at index `space`.
-  private static Map<String, String> fields(String record, int space) {
-    var fields = new HashMap<String, String>();
-    boolean isPlain = record.indexOf('%') < 0 && record.indexOf('+') < 0;
-    for (int begin = space + 1, stop; begin > 0 && begin < record.length(); begin = stop + 1) {
-      int next = record.indexOf(' ', begin);
-      stop = next < 0 ? record.length() : next;
-      int equals = record.indexOf('=', begin);
-      var value = record.substring(equals + 1, stop);
-      fields.put(
-          record.substring(begin, equals),
-          isPlain ? value : URLDecoder.decode(value, StandardCharsets.UTF_8));
-    }
-    return fields;
   }
 }

@@ -185,6 +185,11 @@ public final class NbdClient implements BlockDevice {
         : Optional.of(channel.socket().getOption(ExtendedSocketOptions.SO_PEERCRED).user());
   }
 
+  /// The server's own name for the export, which may have been requested by another.
+  public String name() {
+    return negotiated.name();
+  }
+
   /// The description of the export; may be empty.
   public String description() {
     return negotiated.description();

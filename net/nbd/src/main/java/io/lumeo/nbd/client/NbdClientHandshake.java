@@ -185,6 +185,7 @@ final class NbdClientHandshake {
         collected.maxPayloadBytes,
         structured,
         allocation,
+        collected.name.isEmpty() ? exportName : collected.name,
         collected.description);
   }
 
@@ -208,10 +209,11 @@ final class NbdClientHandshake {
   /// requested.
   private static byte[] info(String exportName) {
     byte[] name = exportName.getBytes(UTF_8);
-    return ByteBuffer.allocate(Integer.BYTES + name.length + 3 * Short.BYTES)
+    return ByteBuffer.allocate(Integer.BYTES + name.length + 4 * Short.BYTES)
         .putInt(name.length)
         .put(name)
-        .putShort((short) 2)
+        .putShort((short) 3)
+        .putShort((short) NbdProtocol.INFO_NAME)
         .putShort((short) NbdProtocol.INFO_BLOCK_SIZE)
         .putShort((short) NbdProtocol.INFO_DESCRIPTION)
         .array();
@@ -221,6 +223,7 @@ final class NbdClientHandshake {
   private static final class ExportInfoCollector implements Consumer<OptionReply> {
     private long sizeBytes;
     private int flags;
+    private String name = "";
     private String description = "";
     private int minimumBytes = 1;
     private int preferredBytes = DEFAULT_PREFERRED_BYTES;
@@ -242,6 +245,7 @@ final class NbdClientHandshake {
           long max = Integer.toUnsignedLong(reply.data.getInt());
           maxPayloadBytes = (int) Math.min(max, DEFAULT_PAYLOAD_BYTES);
         }
+        case NbdProtocol.INFO_NAME -> name = UTF_8.decode(reply.data).toString();
         case NbdProtocol.INFO_DESCRIPTION -> description = UTF_8.decode(reply.data).toString();
         default -> {} // clients ignore unknown information types
       }

@@ -11,6 +11,7 @@ record NbdNegotiatedParameters(
     int maxPayloadBytes,
     boolean structuredReplies,
     boolean allocation,
+    String name,
     String description) {
 
   boolean has(int flag) {

@@ -30,16 +30,11 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The exports as one connection sees them: restricted to its client's grants, and subject to their
 /// holders.
 final class NbdClientExports implements NbdNegotiationHandler {
-  private static final Pattern NAME_OF_OLD_MOUNT =
-      Pattern.compile(
-          "(shared/)?(trim-zeroes/)?(generation|identify|exclusive|attach|attached|take-over|detach)/");
-
   private final NbdServer server;
   private final SocketChannel socket;
   private final Runnable disconnect;
@@ -87,11 +82,6 @@ final class NbdClientExports implements NbdNegotiationHandler {
 
   @Override
   public NbdExport open(String text) throws IOException {
-    if (NAME_OF_OLD_MOUNT.matcher(text).lookingAt()) {
-      throw new StorageException.Unsupported(
-          "this mount or client is of Lumeo 0.2.0, which this server does not support; unmount the"
-              + " volume, and mount it again with release 0.3.0 or later");
-    }
     var requested = NbdExportName.parse(text);
     var name = program() == ClientProgram.VIRTUAL_MACHINE ? requested.reconnecting() : requested;
     var found = findGrant(name.volume(), null);

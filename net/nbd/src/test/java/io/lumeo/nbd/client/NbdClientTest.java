@@ -258,7 +258,7 @@ class NbdClientTest {
   @Test
   void closeSendsNothingAfterAnUnansweredRequest(@TempDir Path directory) throws Exception {
     var address = UnixDomainSocketAddress.of(directory.resolve("silent"));
-    var negotiated = new NbdNegotiatedParameters(SIZE, 0, 4096, 4096, false, false, "");
+    var negotiated = new NbdNegotiatedParameters(SIZE, 0, 4096, 4096, false, false, "", "");
     try (var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address);
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var stuck = NbdClient.start(NbdClient.open(address), address, "disk", negotiated);

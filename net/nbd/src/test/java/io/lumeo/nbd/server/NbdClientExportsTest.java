@@ -64,10 +64,10 @@ class NbdClientExportsTest {
         "exclusive/7/generation/0/reconnect/disk",
         "shared/generation/0/disk"
       })
-  void mountOfRelease020IsRefusedWithAdvice(String name) throws IOException {
+  void unknownPrefixOpensNoVolume(String name) throws IOException {
     try (var server = NbdServerFixture.ofMemory()) {
       assertThatThrownBy(() -> NbdClient.connect(server.server.addresses().getFirst(), name))
-          .hasMessageContainingAll("Lumeo 0.2.0", "mount it again");
+          .isInstanceOf(StorageException.NotFound.class);
     }
   }
 

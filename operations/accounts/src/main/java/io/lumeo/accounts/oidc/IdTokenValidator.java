@@ -3,15 +3,18 @@ package io.lumeo.accounts.oidc;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.KeySourceException;
-import com.nimbusds.jose.jwk.source.JWKSource;
 import com.nimbusds.jose.jwk.source.JWKSourceBuilder;
 import com.nimbusds.jose.proc.BadJOSEException;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jose.util.Resource;
+import com.nimbusds.jwt.JWT;
 import com.nimbusds.jwt.JWTClaimsSet;
-import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
-import com.nimbusds.jwt.proc.DefaultJWTProcessor;
+import com.nimbusds.jwt.proc.BadJWTException;
+import com.nimbusds.oauth2.sdk.id.ClientID;
+import com.nimbusds.oauth2.sdk.id.Issuer;
+import com.nimbusds.openid.connect.sdk.Nonce;
+import com.nimbusds.openid.connect.sdk.validators.IDTokenValidator;
 import io.lumeo.accounts.oidc.OidcException.LoginRejectedException;
 import io.lumeo.accounts.oidc.OidcException.ProviderUnavailableException;
 import java.net.MalformedURLException;
@@ -19,10 +22,9 @@ import java.net.URI;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Date;
 import java.util.Set;
 
-/// Validates a provider's ID tokens.
+/// Validates a provider's ID tokens with Nimbus, and adds the two checks that it omits.
 final class IdTokenValidator {
   /// Asymmetric algorithms only. HMAC and unsigned tokens are rejected, as anyone with the public
   /// key could forge them.
@@ -43,7 +45,7 @@ final class IdTokenValidator {
 
   private final OidcClientConfig client;
   private final InstantSource clock;
-  private final JWKSource<SecurityContext> keys;
+  private final IDTokenValidator validator;
 
   /// @param keys the provider's JWK set, refetched when a token names an unknown key. Tokens come
   ///   directly from the provider, so clients cannot trigger that
@@ -52,26 +54,32 @@ final class IdTokenValidator {
     this.client = client;
     this.clock = clock;
     try {
-      this.keys =
+      var source =
           JWKSourceBuilder.<SecurityContext>create(
                   keys.toURL(),
                   _ -> new Resource(http.get(keys).requireOk().body(), "application/json"))
               .refreshAheadCache(false)
               .rateLimited(false)
               .build();
+      validator =
+          new IDTokenValidator(
+              new Issuer(client.issuer()),
+              new ClientID(client.id()),
+              new JWSVerificationKeySelector<>(ALGORITHMS, source),
+              null);
+      validator.setMaxClockSkew((int) LEEWAY.toSeconds());
     } catch (MalformedURLException e) {
       throw new ProviderUnavailableException("invalid JWK set URL %s".formatted(keys), e);
     }
   }
 
   /// The token's claims, if this provider issued it for this client and attempt.
-  JWTClaimsSet validate(String token, OidcLoginAttempt attempt) throws OidcException {
-    var processor = new DefaultJWTProcessor<SecurityContext>();
-    processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, keys));
-    processor.setJWTClaimsSetVerifier(new ClaimsVerifier(attempt));
+  JWTClaimsSet validate(JWT token, OidcLoginAttempt attempt) throws OidcException {
     try {
-      var claims = processor.process(token, null);
+      validator.validate(token, new Nonce(attempt.nonce()));
+      var claims = token.getJWTClaimsSet();
       requireAuthorizedParty(claims);
+      requireValidAlready(claims);
       return claims;
     } catch (KeySourceException e) {
       throw new ProviderUnavailableException(
@@ -82,21 +90,10 @@ final class IdTokenValidator {
     }
   }
 
-  private final class ClaimsVerifier extends DefaultJWTClaimsVerifier<SecurityContext> {
-    ClaimsVerifier(OidcLoginAttempt attempt) {
-      super(
-          client.id(),
-          new JWTClaimsSet.Builder()
-              .issuer(client.issuer().toString())
-              .claim("nonce", attempt.nonce())
-              .build(),
-          Set.of("sub", "iat", "exp"));
-      setMaxClockSkew((int) LEEWAY.toSeconds());
-    }
-
-    @Override
-    protected Date currentTime() {
-      return Date.from(clock.instant());
+  private void requireValidAlready(JWTClaimsSet claims) throws BadJWTException {
+    var notBefore = claims.getNotBeforeTime();
+    if (notBefore != null && notBefore.toInstant().isAfter(clock.instant().plus(LEEWAY))) {
+      throw new BadJWTException("JWT before use time");
     }
   }
 

@@ -1,23 +1,38 @@
 package io.lumeo.accounts.oidc;
 
+import com.nimbusds.jwt.JWTParser;
+import com.nimbusds.oauth2.sdk.AuthorizationCode;
+import com.nimbusds.oauth2.sdk.AuthorizationCodeGrant;
+import com.nimbusds.oauth2.sdk.ResponseType;
+import com.nimbusds.oauth2.sdk.Scope;
+import com.nimbusds.oauth2.sdk.TokenRequest;
+import com.nimbusds.oauth2.sdk.auth.ClientSecretBasic;
+import com.nimbusds.oauth2.sdk.auth.ClientSecretPost;
+import com.nimbusds.oauth2.sdk.auth.Secret;
+import com.nimbusds.oauth2.sdk.id.ClientID;
+import com.nimbusds.oauth2.sdk.id.State;
+import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
+import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
+import com.nimbusds.openid.connect.sdk.AuthenticationRequest;
+import com.nimbusds.openid.connect.sdk.LogoutRequest;
+import com.nimbusds.openid.connect.sdk.Nonce;
+import com.nimbusds.openid.connect.sdk.UserInfoRequest;
+import com.nimbusds.openid.connect.sdk.token.OIDCTokens;
 import io.lumeo.accounts.oidc.OidcException.LoginRejectedException;
 import io.lumeo.accounts.oidc.OidcException.ProviderUnavailableException;
+import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Base64;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -75,16 +90,15 @@ public final class OidcClient {
   /// @param redirectUri the redirect URI, which must be registered with the provider
   /// @throws OidcException if discovery fails
   public URI loginUrl(OidcLoginAttempt attempt, URI redirectUri) throws OidcException {
-    var query = new LinkedHashMap<String, String>();
-    query.put("response_type", "code");
-    query.put("client_id", client.id());
-    query.put("redirect_uri", redirectUri.toString());
-    query.put("scope", scope());
-    query.put("state", attempt.state());
-    query.put("nonce", attempt.nonce());
-    query.put("code_challenge", attempt.challenge());
-    query.put("code_challenge_method", "S256");
-    return address(discover().endpoints().authorization(), query);
+    var scope = new Scope("openid");
+    client.scopes().stream().filter(name -> !name.isBlank()).forEach(scope::add);
+    return new AuthenticationRequest.Builder(ResponseType.CODE, scope, clientId(), redirectUri)
+        .endpointURI(discover().endpoints().authorization())
+        .state(new State(attempt.state()))
+        .nonce(new Nonce(attempt.nonce()))
+        .codeChallenge(new CodeVerifier(attempt.verifier()), CodeChallengeMethod.S256)
+        .build()
+        .toURI();
   }
 
   /// The provider's logout URL to redirect the browser to; empty if it has none.
@@ -97,24 +111,17 @@ public final class OidcClient {
     if (end == null) {
       return Optional.empty();
     }
-    var query = new LinkedHashMap<String, String>();
-    query.put("client_id", client.id());
-    query.put("post_logout_redirect_uri", redirectUri.toString());
-    if (token != null) {
-      query.put("id_token_hint", token);
+    try {
+      var hint = token == null ? null : JWTParser.parse(token);
+      var request = new LogoutRequest(end, hint, null, clientId(), redirectUri, null, null);
+      return Optional.of(request.toURI());
+    } catch (ParseException e) {
+      throw new LoginRejectedException("the session's ID token is invalid", e);
     }
-    return Optional.of(address(end, query));
   }
 
-  private static URI address(URI page, Map<String, String> query) {
-    return URI.create(
-        page + (page.getRawQuery() == null ? "?" : "&") + form(query).replace("+", "%20"));
-  }
-
-  private String scope() {
-    return Stream.concat(Stream.of("openid"), client.scopes().stream())
-        .distinct()
-        .collect(Collectors.joining(" "));
+  private ClientID clientId() {
+    return new ClientID(client.id());
   }
 
   /// Finishes a login.
@@ -129,21 +136,29 @@ public final class OidcClient {
           "this login has expired or was started in another browser; try again");
     }
     var code = reply.code();
-    if (code == null) {
+    if (code == null || code.isBlank()) {
       throw new LoginRejectedException(
           "%s rejected the login: %s".formatted(issuer(), errorCode(reply.error())));
     }
     var found = discover();
-    var response = redeem(code, attempt, redirectUri, found.endpoints());
-    if (!(response.get("id_token") instanceof String token)) {
+    var tokens = redeem(code, attempt, redirectUri, found.endpoints());
+    var token = tokens.getIDToken();
+    if (token == null) {
       throw new ProviderUnavailableException(
           "identity provider %s returned no 'id_token'".formatted(issuer()));
     }
     var claims = new HashMap<>(found.tokens().validate(token, attempt).getClaims());
     if (groups(claims).isEmpty()) {
-      fetchUserInfo(response, claims, found.endpoints()).forEach(claims::putIfAbsent);
+      fetchUserInfo(tokens, claims, found.endpoints()).forEach(claims::putIfAbsent);
     }
-    return new OidcIdentity(String.valueOf(claims.get("sub")), name(claims), groups(claims), token);
+    if (groups(claims).isEmpty()
+        && nestedClaim(claims, "_claim_names." + client.groupsClaim()) != null) {
+      throw new LoginRejectedException(
+          "%s left out the groups of '%s', as Entra does above 200; have it send only the groups that are assigned to the application, or use app roles"
+              .formatted(issuer(), HumanFormat.sanitize(name(claims))));
+    }
+    var subject = String.valueOf(claims.get("sub"));
+    return new OidcIdentity(subject, name(claims), groups(claims), tokens.getIDTokenString());
   }
 
   private static String errorCode(@Nullable Object error) {
@@ -175,25 +190,12 @@ public final class OidcClient {
 
   // Token and UserInfo
 
-  private Map<String, Object> redeem(
+  private OIDCTokens redeem(
       String code, OidcLoginAttempt attempt, URI redirectUri, OidcEndpoints endpoints)
       throws OidcException {
-    var body = new LinkedHashMap<String, String>();
-    body.put("grant_type", "authorization_code");
-    body.put("code", code);
-    body.put("redirect_uri", redirectUri.toString());
-    body.put("code_verifier", attempt.verifier());
-    var headers = new HashMap<>(Map.of("Content-Type", "application/x-www-form-urlencoded"));
-    var secret = secret();
-    if (secret != null && endpoints.supportsBasicAuth()) {
-      headers.put("Authorization", "Basic " + basic(secret));
-    } else {
-      body.put("client_id", client.id());
-      if (secret != null) {
-        body.put("client_secret", secret);
-      }
-    }
-    var response = http.send("POST", endpoints.token(), headers, form(body));
+    var verifier = new CodeVerifier(attempt.verifier());
+    var grant = new AuthorizationCodeGrant(new AuthorizationCode(code), redirectUri, verifier);
+    var response = http.send(tokenRequest(grant, endpoints).build().toHTTPRequest());
     if (response.status() == 400 && "invalid_grant".equals(response.json().get("error"))) {
       throw new LoginRejectedException(
           "%s rejected the authorization code as invalid or expired; try again"
@@ -204,7 +206,20 @@ public final class OidcClient {
           "%s rejected the client '%s': %s"
               .formatted(issuer(), client.id(), errorCode(response.json().get("error"))));
     }
-    return response.requireOk().json();
+    return response.tokens();
+  }
+
+  private TokenRequest.Builder tokenRequest(AuthorizationCodeGrant grant, OidcEndpoints endpoints)
+      throws ProviderUnavailableException {
+    var secret = secret();
+    if (secret == null) {
+      return new TokenRequest.Builder(endpoints.token(), clientId(), grant);
+    }
+    var authentication =
+        endpoints.supportsBasicAuth()
+            ? new ClientSecretBasic(clientId(), new Secret(secret))
+            : new ClientSecretPost(clientId(), new Secret(secret));
+    return new TokenRequest.Builder(endpoints.token(), authentication, grant);
   }
 
   private @Nullable String secret() throws ProviderUnavailableException {
@@ -216,30 +231,14 @@ public final class OidcClient {
     }
   }
 
-  private String basic(String secret) {
-    var pair = encoded(client.id()) + ":" + encoded(secret);
-    return Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static String form(Map<String, String> fields) {
-    return fields.entrySet().stream()
-        .map(field -> encoded(field.getKey()) + "=" + encoded(field.getValue()))
-        .collect(Collectors.joining("&"));
-  }
-
-  private static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8);
-  }
-
   /// Some providers keep tokens small and give groups only at the UserInfo endpoint.
   private Map<String, Object> fetchUserInfo(
-      Map<String, Object> response, Map<String, Object> claims, OidcEndpoints endpoints)
-      throws OidcException {
-    if (endpoints.userInfo() == null || !(response.get("access_token") instanceof String access)) {
+      OIDCTokens tokens, Map<String, Object> claims, OidcEndpoints endpoints) throws OidcException {
+    if (endpoints.userInfo() == null) {
       return Map.of();
     }
-    var headers = Map.of("Authorization", "Bearer " + access);
-    var userInfo = http.send("GET", endpoints.userInfo(), headers, "").requireOk().json();
+    var request = new UserInfoRequest(endpoints.userInfo(), tokens.getAccessToken());
+    var userInfo = http.send(request.toHTTPRequest()).requireOk().json();
     if (!String.valueOf(claims.get("sub")).equals(userInfo.get("sub"))) {
       throw new LoginRejectedException(
           "%s returned different subjects in the ID token and the user info".formatted(issuer()));

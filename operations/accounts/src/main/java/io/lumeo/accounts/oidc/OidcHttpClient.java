@@ -1,6 +1,11 @@
 package io.lumeo.accounts.oidc;
 
 import com.nimbusds.jose.util.JSONObjectUtils;
+import com.nimbusds.oauth2.sdk.GeneralException;
+import com.nimbusds.oauth2.sdk.http.HTTPRequest;
+import com.nimbusds.oauth2.sdk.http.HTTPResponse;
+import com.nimbusds.openid.connect.sdk.OIDCTokenResponse;
+import com.nimbusds.openid.connect.sdk.token.OIDCTokens;
 import io.lumeo.accounts.oidc.OidcException.ProviderUnavailableException;
 import io.lumeo.http.HttpClient;
 import io.lumeo.http.TlsCertificateFiles;
@@ -15,6 +20,7 @@ import java.text.ParseException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +50,19 @@ final class OidcHttpClient {
       }
     }
 
+    /// The tokens in a successful response of the token endpoint.
+    OIDCTokens tokens() throws ProviderUnavailableException {
+      var response = new HTTPResponse(requireOk().status());
+      response.setHeader("Content-Type", "application/json");
+      response.setBody(JSONObjectUtils.toJSONString(json()));
+      try {
+        return OIDCTokenResponse.parse(response).getOIDCTokens();
+      } catch (GeneralException e) {
+        throw new ProviderUnavailableException(
+            "%s returned an invalid token response".formatted(from), e);
+      }
+    }
+
     /// This response, if its status is 200.
     Response requireOk() throws ProviderUnavailableException {
       if (status != OK) {
@@ -57,7 +76,15 @@ final class OidcHttpClient {
     return send("GET", address, Map.of(), "");
   }
 
-  Response send(String method, URI address, Map<String, String> headers, String body)
+  /// Sends a request that Nimbus has built. Its own client limits neither total time nor size.
+  Response send(HTTPRequest request) throws ProviderUnavailableException {
+    var headers = new HashMap<String, String>();
+    request.getHeaderMap().forEach((name, values) -> headers.put(name, String.join(", ", values)));
+    var body = Objects.requireNonNullElse(request.getBody(), "");
+    return send(request.getMethod().name(), request.getURI(), headers, body);
+  }
+
+  private Response send(String method, URI address, Map<String, String> headers, String body)
       throws ProviderUnavailableException {
     var client =
         new HttpClient(

@@ -57,11 +57,6 @@ public record OidcLoginAttempt(String secret) {
     return derive("verifier");
   }
 
-  /// The PKCE challenge, sent in advance.
-  String challenge() {
-    return hash(verifier());
-  }
-
   boolean matchesState(String received) {
     return MessageDigest.isEqual(
         state().getBytes(StandardCharsets.UTF_8), received.getBytes(StandardCharsets.UTF_8));

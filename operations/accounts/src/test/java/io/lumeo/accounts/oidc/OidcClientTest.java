@@ -106,6 +106,15 @@ class OidcClientTest {
   }
 
   @Test
+  void omittedGroupsAreNotTakenForNone() {
+    other.setClaims("groups", null);
+    other.setUserInfo("groups", null);
+    other.setClaims("_claim_names", Map.of("groups", "src1"));
+
+    assertThatThrownBy(this::logIn).hasMessageContaining("left out the groups of 'ada'");
+  }
+
+  @Test
   void sendsNoUnneededRequests() throws Exception {
     assertThat(other.requests(FakeOidcProvider.DISCOVERY)).as("before anybody logs in").isZero();
 
@@ -240,6 +249,32 @@ class OidcClientTest {
     assertThat(logIn().subject()).isEqualTo("7");
     assertRefused("exp", now - 90, null);
     assertRefused("exp", null, null);
+  }
+
+  @Test
+  void validityMayStartOneMinuteAhead() throws Exception {
+    var now = Instant.now().getEpochSecond();
+    for (var claim : List.of("nbf", "iat")) {
+      assertRefused(claim, now + 3600, now + 30);
+      assertThat(logIn().subject()).isEqualTo("7");
+    }
+  }
+
+  @Test
+  void logoutNamesTheTokenIfItIsKnown() throws Exception {
+    var token = logIn().token();
+    assertThat(query(provider.logoutUrl(token, BACK).orElseThrow()))
+        .containsEntry("id_token_hint", token);
+    assertThat(query(provider.logoutUrl(null, BACK).orElseThrow()))
+        .isEqualTo(Map.of("client_id", "lumeo", "post_logout_redirect_uri", BACK.toString()));
+  }
+
+  @Test
+  void blankCodeIsRejected() {
+    var attempt = OidcLoginAttempt.begin(random);
+    var reply = new OidcCallback(attempt.state(), " ", null);
+    assertThatThrownBy(() -> provider.completeLogin(attempt, reply, BACK))
+        .isInstanceOf(LoginRejectedException.class);
   }
 
   @Test

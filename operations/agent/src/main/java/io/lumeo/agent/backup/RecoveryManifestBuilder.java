@@ -97,7 +97,7 @@ public record RecoveryManifestBuilder(
                 .sum(),
         pool.dataFile() == null
             ? null
-            : RecoveryManifest.PoolProperties.of(pool.unitBytes(), pool.properties()),
+            : new RecoveryManifest.PoolProperties(pool.unitBytes(), pool.properties()),
         catalog.pending().isCopy(),
         omitted(inventory));
   }

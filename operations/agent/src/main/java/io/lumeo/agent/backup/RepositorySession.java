@@ -18,6 +18,7 @@ import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashMap;
@@ -87,6 +88,7 @@ public final class RepositorySession implements AutoCloseable {
         user,
         user.map(_ -> new SecretSource.Written(Secret.of(url.password()))),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -97,6 +99,10 @@ public final class RepositorySession implements AutoCloseable {
       RepositorySettings settings, SecretReader secrets) throws StorageException.Denied {
     var overrides = new HashMap<String, Optional<String>>();
     settings.region().ifPresent(_ -> overrides.put("AWS_REGION", settings.region()));
+    if (settings.caBundle().isPresent()) {
+      overrides.put("AWS_CA_BUNDLE", settings.caBundle().map(Path::toString));
+      overrides.put("RESTIC_CACERT", settings.caBundle().map(Path::toString));
+    }
     if (settings.accessKeyId().isPresent()) {
       var secret = Optional.of(read(secrets, settings.secretAccessKey().orElseThrow()));
       overrides.put("RESTIC_REST_USERNAME", settings.accessKeyId());

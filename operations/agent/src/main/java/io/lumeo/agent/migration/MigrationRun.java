@@ -3,11 +3,6 @@ package io.lumeo.agent.migration;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.backup.VerifiedTransfer;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.ChangeRequest;
-import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
@@ -17,6 +12,11 @@ import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeAuthor;
+import io.lumeo.changes.ChangeRequest;
+import io.lumeo.changes.ChangeService;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyResult;
@@ -150,7 +150,7 @@ public record MigrationRun(
             there.freeName(context.name(), snapshot.name()),
             SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, id),
             id);
-    return copyRun().copy(job, VerifiedTransfer.of(context), progress);
+    return copyRun().copy(job.readingBack(), VerifiedTransfer.of(context), progress);
   }
 
   /// Gives the volume back to its writer if a finish had fenced it, and deletes the snapshots and

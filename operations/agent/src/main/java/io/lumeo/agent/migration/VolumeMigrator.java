@@ -2,12 +2,12 @@ package io.lumeo.agent.migration;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AdmissionCheck;
+import io.lumeo.changes.ChangeAuthor;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;

@@ -1,7 +1,6 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
@@ -22,6 +21,7 @@ import io.lumeo.alerts.metrics.PrometheusMetricsPage;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.changes.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.configuration.Configuration;

@@ -1,9 +1,9 @@
 package io.lumeo.agent.monitoring;
 
-import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollListener;
 import io.lumeo.agent.PollResult;
+import io.lumeo.changes.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.forecasts.TimeSeriesStore;

@@ -1,12 +1,12 @@
 package io.lumeo.agent.monitoring;
 
-import io.lumeo.agent.change.TrimMeasurement;
 import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
+import io.lumeo.changes.TrimMeasurement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

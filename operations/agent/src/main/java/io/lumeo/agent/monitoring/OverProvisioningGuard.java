@@ -1,7 +1,7 @@
 package io.lumeo.agent.monitoring;
 
-import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.forecast.AutoExtendRuleSet;
+import io.lumeo.changes.AdmissionCheck;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Forecaster;
 import io.lumeo.forecasts.OverProvisioningRatio;

@@ -2,7 +2,7 @@ package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.change.TrimMeasurement;
+import io.lumeo.agent.forecast.AutoExtendRuleSet;
 import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.runs.ResolvedPolicy;
@@ -14,11 +14,13 @@ import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
+import io.lumeo.changes.TrimMeasurement;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ReportSettings.Content;
 import io.lumeo.forecasts.CapacityRequirement;
+import io.lumeo.forecasts.OverProvisioningRatio;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.SlowDeviceRule.HighLatency;
@@ -41,6 +43,8 @@ import io.lumeo.reports.ReportedProblem;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -333,16 +337,19 @@ final class ReportBuilder {
 
   private List<String> capacity(Inventory inventory, Pool pool) {
     var outlook = outlooks.get(inventory.system());
-    if (outlook == null) {
-      return List.of();
-    }
     var notes = new ArrayList<String>();
     var name = inventory.nameOf(pool);
-    var promises = outlook.provisioning().get(pool.uuid());
-    if (promises != null && promises.provisionedBytes() > 0) {
+    // The forecast may be older than the last volume.
+    var promises =
+        OverProvisioningRatio.of(
+            inventory,
+            pool,
+            new AutoExtendRuleSet(configuration.growth()).reachableBytes(inventory, pool));
+    if (pool.isThin() && promises.provisionedBytes() > 0) {
       notes.add("%s: %s.".formatted(name, promises.text()));
     }
-    OnDemandMonitoring.relief(outlook, pool)
+    Optional.ofNullable(outlook)
+        .flatMap(known -> OnDemandMonitoring.relief(known, pool))
         .ifPresent(help -> notes.add("%s: %s.".formatted(name, help)));
     return notes;
   }
@@ -379,9 +386,25 @@ final class ReportBuilder {
             .filter(notice -> notice.alert().system().isEmpty() || isAbout(notice.alert().system()))
             .filter(notice -> failed.stream().noneMatch(run -> isAlertOf(run, notice.alert())))
             .map(ReportedProblem::of);
-    return Stream.concat(standing, failed.stream().map(this::reportedProblem))
+    return Stream.of(standing, silenced(), failed.stream().map(this::reportedProblem))
+        .flatMap(problems -> problems)
         .map(problem -> problem.labeled(labels))
         .toList();
+  }
+
+  /// A silence stops messages, not the problem.
+  private Stream<ReportedProblem> silenced() {
+    return AlertStore.view(sources.database()).details(alerts, now).stream()
+        .filter(known -> known.alert().phase() == Alert.Phase.FIRING && known.silence().isPresent())
+        .filter(known -> known.alert().system().isEmpty() || isAbout(known.alert().system()))
+        .map(known ->
+            new ReportedProblem(
+                known.severity(),
+                known.alert().system(),
+                known.text().title() + " (silenced)",
+                known.text().meaning(),
+                known.text().next(),
+                known.since()));
   }
 
   /// The problem of a run that failed says why, which its alert does not.
@@ -437,9 +460,20 @@ final class ReportBuilder {
   /// The display name of a uuid; the uuid itself if the object is gone.
   private String name(String uuid) {
     return inventories.stream()
-        .flatMap(
-            it -> it.pool(uuid).map(it::nameOf).or(() -> it.volume(uuid).map(it::nameOf)).stream())
+        .flatMap(it ->
+            it
+                .pool(uuid)
+                .map(it::nameOf)
+                .or(() -> it.volume(uuid).map(one -> name(it, one)))
+                .stream())
         .findFirst()
         .orElse(uuid);
+  }
+
+  private static String name(Inventory inventory, Volume volume) {
+    var stored = inventory.nameOf(volume);
+    return VolumeTags.trashedNameIn(volume.tags())
+        .map(name -> stored.substring(0, stored.lastIndexOf('/') + 1) + name)
+        .orElse(stored);
   }
 }

@@ -1,6 +1,5 @@
 package io.lumeo.agent.monitoring;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertSettings;
@@ -11,6 +10,7 @@ import io.lumeo.alerts.channel.NotificationDeliveryException;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.common.supervisor.IsolatedTaskRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;

@@ -1,5 +1,6 @@
 package io.lumeo.agent.process;
 
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
 import java.time.Duration;

@@ -1,2 +1,2 @@
-/// The agent as a process: signals, the watchdog, the clock and the heap.
+/// The agent as a process: signals, the watchdog, clock jumps and the heap.
 package io.lumeo.agent.process;

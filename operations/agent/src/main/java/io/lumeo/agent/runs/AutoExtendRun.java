@@ -7,13 +7,13 @@ import static io.lumeo.problem.ProblemCode.POOL_NOT_MONITORED;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.AutoExtendDecision;
 import io.lumeo.policies.AutoExtendTargetKind;

@@ -1,6 +1,6 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.common.process.TimeSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

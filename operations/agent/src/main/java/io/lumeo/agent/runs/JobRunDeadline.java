@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.process.TimeSource;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 

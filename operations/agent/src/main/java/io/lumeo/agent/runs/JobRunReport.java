@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunRecord;
-import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.changes.JobActionResult;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,9 +2,9 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.RecurringHostJob;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.configuration.settings.BackupSettings;

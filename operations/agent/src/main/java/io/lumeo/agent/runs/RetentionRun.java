@@ -2,10 +2,10 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlan;

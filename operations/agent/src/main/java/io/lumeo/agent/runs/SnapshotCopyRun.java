@@ -2,14 +2,13 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.backup.VerifiedTransfer;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.ChangeRecorder;
-import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeAuthor;
+import io.lumeo.changes.ChangeRecorder;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SectorSizes;
@@ -18,6 +17,7 @@ import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyPreview;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.VerificationDepth;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
@@ -84,6 +84,23 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
           name,
           to,
           new SnapshotCopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
+    }
+
+    /// This job for a copy that will replace its source, and is therefore read back from the disks.
+    public Job readingBack() {
+      return new Job(
+          from,
+          inventory,
+          snapshot,
+          name,
+          to,
+          new SnapshotCopyRequest(
+              request.snapshot(),
+              request.pool(),
+              request.name(),
+              request.tags(),
+              request.holder(),
+              VerificationDepth.DISKS));
     }
 
     private static String volumeOf(Inventory inventory, Volume snapshot) {
@@ -294,8 +311,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
       recorder.endRead(open, AuditResult.DONE, outcome.apply(done));
       return done;
     } catch (StorageException failure) {
-      var result = JobActionResult.notStarted(failure).auditResult();
-      recorder.endRead(open, result, "%s: %s".formatted(title, failure.getMessage()));
+      recorder.endRead(open, failure, title);
       throw failure;
     } catch (RuntimeException bug) {
       recorder.endRead(open, AuditResult.FAILED, "%s: %s".formatted(title, bug));

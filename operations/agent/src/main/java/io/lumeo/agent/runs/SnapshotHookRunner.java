@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.JobActionResult;
-import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.JobActionResult;
+import io.lumeo.changes.PendingAuditedChange;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.configuration.settings.CommandHook;

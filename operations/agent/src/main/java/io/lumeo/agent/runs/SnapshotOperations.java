@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeRecorder;
-import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeRecorder;
+import io.lumeo.changes.ChangeService;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport;

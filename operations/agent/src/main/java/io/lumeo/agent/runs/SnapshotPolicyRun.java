@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.libvirt.GuestFreeze;
 import io.lumeo.agent.libvirt.LibvirtDomain;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.policies.PolicyRunKey;

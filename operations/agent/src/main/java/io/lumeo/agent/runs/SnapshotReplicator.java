@@ -5,17 +5,16 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.backup.VerifiedTransfer;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.agent.migration.VolumeMigration;
-import io.lumeo.agent.process.ThreadLivenessTracker;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
 import io.lumeo.block.StorageException.Unavailable;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeAuthor;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.process.ThreadLivenessTracker;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -254,7 +253,7 @@ public final class SnapshotReplicator {
 
     /// No loop recovers the plans of a migration's own host, or empties its trash.
     private void maintainTarget(ManagedHost target) throws IOException {
-      new InterruptedPlanRecovery(target, context.state()).recoverAsGuest();
+      context.state().planRecovery(target).recoverAsGuest();
       var seen = target.system().basicInventory();
       for (var copy : RetentionRun.modified(copies, seen)) {
         new RetentionRun(context).release(target, copy);
@@ -395,14 +394,16 @@ public final class SnapshotReplicator {
       if (selected.contains(facts.volume())) {
         tags.add(copies.selectedTag());
       }
-      return SnapshotCopyRun.Job.of(
-          context.host(),
-          here,
-          snapshot,
-          there,
-          there.freeName(context.name(), snapshot.name()),
-          tags,
-          copies.id());
+      var job =
+          SnapshotCopyRun.Job.of(
+              context.host(),
+              here,
+              snapshot,
+              there,
+              there.freeName(context.name(), snapshot.name()),
+              tags,
+              copies.id());
+      return policy.settings().migration().isPresent() ? job.readingBack() : job;
     }
 
     private SnapshotCopyRun copyRun() {

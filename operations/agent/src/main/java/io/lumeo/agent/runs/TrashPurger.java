@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;

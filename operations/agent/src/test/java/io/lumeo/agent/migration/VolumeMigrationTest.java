@@ -7,20 +7,25 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.SequentialReplicator;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeAuthor;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.VerificationDepth;
+import io.lumeo.storage.ForwardingDataAccess;
+import io.lumeo.storage.ForwardingPlanRecovery;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -126,13 +131,28 @@ class VolumeMigrationTest {
       }
 
       @Override
-      public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
-        return memory.unfinishedPlans(basicInventory()); // as on Ceph
+      public VolumeDataAccess data() {
+        return new ForwardingDataAccess(system) {
+          @Override
+          public Optional<String> recordedDigest(String volume, List<VolumeRange> ranges) {
+            throw new AssertionError("a migration must read its copy back");
+          }
+        };
       }
 
       @Override
-      public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
-        return memory.unfinishedPlans(seen);
+      public PlanRecovery recovery() {
+        return new ForwardingPlanRecovery(system) {
+          @Override
+          public List<UnfinishedPlan> unfinishedPlans() throws StorageException {
+            return memory.recovery().unfinishedPlans(basicInventory()); // as on Ceph
+          }
+
+          @Override
+          public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageException {
+            return memory.recovery().unfinishedPlans(seen);
+          }
+        };
       }
 
       @Override
@@ -493,7 +513,9 @@ class VolumeMigrationTest {
     var snapshot =
         run().snapshot(AgentFixture.host(far), far.contents(), moved, "later", new TreeSet<>());
     var pool = near.contents().pool("thin").orElseThrow().uuid();
-    var request = new SnapshotCopyRequest(snapshot.uuid(), pool, "back", new TreeSet<>(), "back");
+    var request =
+        new SnapshotCopyRequest(
+            snapshot.uuid(), pool, "back", new TreeSet<>(), "back", VerificationDepth.DISKS);
     var copier =
         new SnapshotCopier(
             eventful(far), near, (on, change) -> on.apply(on.plan(change), ProgressMonitor.none()));

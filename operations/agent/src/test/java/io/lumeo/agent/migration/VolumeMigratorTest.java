@@ -8,21 +8,23 @@ import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.SequentialReplicator;
-import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AdmissionCheck;
+import io.lumeo.changes.ChangeAuthor;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.storage.ForwardingPlanRecovery;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -262,14 +264,19 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     var system =
         new ForwardingStorageSystem(far) {
           @Override
-          public List<UnfinishedPlan> unfinishedPlans() {
-            return List.of(VolumeMigratorTest.unfinished(new Change.Purge(clone), pool), own);
-          }
+          public PlanRecovery recovery() {
+            return new ForwardingPlanRecovery(system) {
+              @Override
+              public List<UnfinishedPlan> unfinishedPlans() {
+                return List.of(VolumeMigratorTest.unfinished(new Change.Purge(clone), pool), own);
+              }
 
-          @Override
-          public PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress) {
-            ended.add(half);
-            return PlanOutcome.alreadyFinished(half.plan().id());
+              @Override
+              public PlanOutcome resume(UnfinishedPlan half, ProgressMonitor progress) {
+                ended.add(half);
+                return PlanOutcome.alreadyFinished(half.plan().id());
+              }
+            };
           }
         };
 

@@ -2,7 +2,7 @@ package io.lumeo.agent.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.changes.AdmissionCheck;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.SampleDataPool;
 import java.time.Instant;

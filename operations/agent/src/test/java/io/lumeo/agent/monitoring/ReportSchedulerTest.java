@@ -9,6 +9,9 @@ import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.alerts.AlertDetails;
+import io.lumeo.alerts.AlertStore;
+import io.lumeo.alerts.LabelMatcher;
+import io.lumeo.alerts.Silence;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -372,6 +375,27 @@ class ReportSchedulerTest {
             .withSystem(host)
             .withChanges(
                 new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", String.valueOf(bytes)))));
+  }
+
+  @Test
+  void aReportListsSilencedAlerts() throws IOException, InterruptedException {
+    try (var harness = harness("reports: [{name: all, schedule: '@daily'}]\n")) {
+      var host = HostFixture.host("db1");
+      host.poolUsedBytes = 85 * HostFixture.GIB;
+      harness.hosts.add(host);
+      var matchers = List.of(LabelMatcher.parse("object=vg0/thin"));
+      AlertStore.view(harness.database)
+          .add(new Silence("s", matchers, harness.now, harness.now.plusSeconds(3600), "ann", "x"));
+      harness.polls(5);
+
+      var report =
+          harness.monitoring.report(
+              settings(harness, "all"), harness.now.minusSeconds(60), harness.now);
+
+      assertThat(MarkdownReportRenderer.render(report))
+          .contains("silenced")
+          .doesNotContain("No alert is raised");
+    }
   }
 
   private static ReportSettings settings(MonitoringHarness harness, String name) {

@@ -744,7 +744,7 @@ class AutoExtendRunTest {
   void theLatestFiguresCountAndNotTheInventorys() throws Exception {
     var old = system.inventory();
     system.write(home, 9 * GIB);
-    var fresh = old.withUsage(system.usage());
+    var fresh = old.withUsage(system.monitoring().usage());
 
     assertThat(fresh.pool("thin").orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);
     assertThat(fresh.volume(home).orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);

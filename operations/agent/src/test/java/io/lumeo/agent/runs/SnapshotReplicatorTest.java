@@ -8,7 +8,6 @@ import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.SequentialReplicator;
 import io.lumeo.agent.backup.UnownedCopies;
-import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
@@ -635,8 +634,7 @@ class SnapshotReplicatorTest {
 
   private void settle() throws Exception {
     for (var system : List.of(source, backup)) {
-      assertThat(new InterruptedPlanRecovery(AgentFixture.host(system), fixture.state()).recover())
-          .isTrue();
+      assertThat(fixture.state().planRecovery(AgentFixture.host(system)).recover()).isTrue();
     }
   }
 

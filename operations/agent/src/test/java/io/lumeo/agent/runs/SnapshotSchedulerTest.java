@@ -10,10 +10,10 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
-import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AdmissionCheck;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
@@ -22,6 +22,7 @@ import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Message;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.ForwardingDataAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryScope;
@@ -29,6 +30,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReplicatedSpace;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -231,8 +233,13 @@ class SnapshotSchedulerTest {
     var unreadable =
         new ForwardingStorageSystem(system) {
           @Override
-          public boolean wasWritten(String snapshot) throws StorageException {
-            throw new StorageException.CommandFailed("thin_dump is missing");
+          public VolumeDataAccess data() {
+            return new ForwardingDataAccess(system) {
+              @Override
+              public boolean wasWritten(String snapshot) throws StorageException {
+                throw new StorageException.CommandFailed("thin_dump is missing");
+              }
+            };
           }
         };
     var protection = protection(AgentFixture.host(unreadable));

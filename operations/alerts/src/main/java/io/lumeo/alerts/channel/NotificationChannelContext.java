@@ -14,7 +14,14 @@ import org.jspecify.annotations.Nullable;
 /// @param programs runs the programs of command channels
 /// @param clock supplies message timestamps
 public record NotificationChannelContext(
-    SecretReader secrets, ProgramRunner programs, InstantSource clock) {
+    SecretReader secrets, ProgramRunner programs, InstantSource clock, PartialDeliveries partial) {
+
+  /// Creates a context that has delivered nothing.
+  public NotificationChannelContext(
+      SecretReader secrets, ProgramRunner programs, InstantSource clock) {
+    this(secrets, programs, clock, new PartialDeliveries());
+  }
+
   /// Reads a secret from its source.
   @FunctionalInterface
   public interface SecretReader {

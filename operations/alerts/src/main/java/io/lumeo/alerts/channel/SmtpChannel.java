@@ -2,6 +2,8 @@ package io.lumeo.alerts.channel;
 
 import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertTemplates;
+import io.lumeo.common.TrustedAuthorities;
+import jakarta.mail.Address;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.MessagingException;
 import jakarta.mail.SendFailedException;
@@ -12,14 +14,20 @@ import jakarta.mail.internet.InternetAddress;
 import jakarta.mail.internet.MimeBodyPart;
 import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.MimeMultipart;
+import java.io.IOException;
+import java.io.UnsupportedEncodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// A channel that sends email by SMTP (RFC 5321), as plain text and HTML.
 ///
@@ -37,6 +45,8 @@ public record SmtpChannel(
     Duration timeout,
     int retries)
     implements NotificationChannel {
+
+  private static final Pattern REFUSAL = Pattern.compile("^[45]\\d\\d\\b");
 
   /// How the connection is protected.
   public enum Security {
@@ -87,19 +97,50 @@ public record SmtpChannel(
     var secret = password.isEmpty() ? Secret.of("") : context.read(name, password.get());
     try {
       var mimeMessage = mimeMessage(session(properties), mail, context.clock().instant());
+      var recipients =
+          Stream.of(mimeMessage.getAllRecipients())
+              .filter(it -> !context.partial().hasReached(name, mail.id(), it.toString()))
+              .toArray(Address[]::new);
       if (user.isPresent()) {
-        Transport.send(mimeMessage, user.get(), secret.reveal());
+        Transport.send(mimeMessage, recipients, user.get(), secret.reveal());
       } else {
-        Transport.send(mimeMessage);
+        Transport.send(mimeMessage, recipients);
       }
-    } catch (MessagingException e) {
-      var reason =
-          secret.removeFrom(
-              "mail through %s:%d failed: %s".formatted(server, port, e.getMessage()));
-      throw e instanceof SendFailedException
-          ? NotificationDeliveryException.permanent(reason + "; check the addresses")
-          : NotificationDeliveryException.temporary(reason);
+    } catch (SendFailedException e) {
+      throw refusal(e, mail, context, secret);
+    } catch (MessagingException | IOException e) {
+      throw NotificationDeliveryException.temporary(secret.removeFrom(failed(e.getMessage())));
     }
+  }
+
+  /// It is temporary unless each of the server's replies is a 5xx (RFC 5321, section 4.2.1).
+  private NotificationDeliveryException refusal(
+      SendFailedException failure, Email mail, NotificationChannelContext context, Secret secret) {
+    var reached = Objects.requireNonNullElse(failure.getValidSentAddresses(), new Address[0]);
+    Stream.of(reached).forEach(it -> context.partial().add(name, mail.id(), it.toString()));
+    var replies =
+        Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
+            .map(cause -> String.valueOf(cause.getMessage()).strip())
+            .filter(REFUSAL.asPredicate())
+            .distinct()
+            .toList();
+    var missed =
+        Stream.of(failure.getValidUnsentAddresses(), failure.getInvalidAddresses())
+            .filter(Objects::nonNull)
+            .flatMap(Stream::of)
+            .map(Address::toString)
+            .collect(Collectors.joining(", "));
+    var reason =
+        secret.removeFrom(
+            failed(replies.isEmpty() ? failure.getMessage() : String.join("; ", replies))
+                + (missed.isEmpty() ? "" : "; it has not reached " + missed));
+    return !replies.isEmpty() && replies.stream().allMatch(reply -> reply.startsWith("5"))
+        ? NotificationDeliveryException.permanent(reason + "; check the addresses")
+        : NotificationDeliveryException.temporary(reason);
+  }
+
+  private String failed(@Nullable String reason) {
+    return "mail through %s:%d failed: %s".formatted(server, port, reason);
   }
 
   private MimeMessage mimeMessage(Session session, Email mail, Instant now)
@@ -127,14 +168,22 @@ public record SmtpChannel(
       if (!AlertTemplates.oneLine(text).equals(text)) {
         throw new AddressException("it contains control characters");
       }
-      return new InternetAddress(text, true);
-    } catch (AddressException e) {
+      var parsed = new InternetAddress(text, true);
+      parsed.setPersonal(parsed.getPersonal(), StandardCharsets.UTF_8.name());
+      return parsed;
+    } catch (AddressException | UnsupportedEncodingException e) {
       throw NotificationChannelContext.unusable(
           name, "invalid email address '%s': %s".formatted(text, e.getMessage()));
     }
   }
 
-  private Session session(Properties properties) {
+  private Session session(Properties properties) throws IOException {
+    if (security != Security.NONE && !properties.containsKey("mail.smtp.ssl.socketFactory")) {
+      properties.put(
+          "mail.smtp.ssl.socketFactory", TrustedAuthorities.system().context().getSocketFactory());
+    }
+    properties.setProperty("mail.smtp.socketFactory.fallback", "false");
+    properties.setProperty("mail.smtp.sendpartial", "true");
     var millis = Long.toString(timeout.toMillis());
     var startsTls = Boolean.toString(security == Security.STARTTLS);
     properties.setProperty("mail.transport.protocol", "smtp");

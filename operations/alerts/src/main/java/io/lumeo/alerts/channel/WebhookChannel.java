@@ -1,14 +1,12 @@
 package io.lumeo.alerts.channel;
 
 import io.lumeo.alerts.AlertNotificationBatch;
+import io.lumeo.common.json.Json;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /// A channel that posts to a webhook.
 ///
@@ -39,26 +37,23 @@ public record WebhookChannel(
   public void deliver(AlertNotificationBatch message, NotificationChannelContext context)
       throws NotificationDeliveryException {
     var url = context.address(name, address);
-    var body = template.body(message, url);
+    var format = template.forAddress(url);
+    var key =
+        secret.isEmpty() ? Optional.<Secret>empty() : Optional.of(context.read(name, secret.get()));
+    var now = context.clock().instant();
+    var request = format.request(message, url, key, now);
+    var body = Json.writeString(request.body());
     var headers = context.headers(name, token);
     headers.put("Idempotency-Key", message.id());
-    if (secret.isPresent()) {
-      var seconds = context.clock().instant().getEpochSecond();
-      headers.put("Lumeo-Signature", signature(context.read(name, secret.get()), seconds, body));
-    }
-    WebhookSender.withTimeout(
-            timeout, allowPrivate ? SsrfAddressFilter.ANY : SsrfAddressFilter.PUBLIC_ONLY)
-        .post(template.address(url), headers, body);
+    key.ifPresent(it -> headers.put("Lumeo-Signature", signature(it, now.getEpochSecond(), body)));
+    format.checkReply(
+        WebhookSender.withTimeout(
+                timeout, allowPrivate ? SsrfAddressFilter.ANY : SsrfAddressFilter.PUBLIC_ONLY)
+            .post(request.address(), headers, body.getBytes(StandardCharsets.UTF_8)));
   }
 
-  private static String signature(Secret key, long seconds, byte[] body) {
-    try {
-      var mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(key.reveal().getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
-      mac.update((seconds + ".").getBytes(StandardCharsets.US_ASCII));
-      return "t=%d,v1=%s".formatted(seconds, HexFormat.of().formatHex(mac.doFinal(body)));
-    } catch (GeneralSecurityException e) {
-      throw new AssertionError("every JDK has HmacSHA256", e);
-    }
+  private static String signature(Secret key, long seconds, String body) {
+    var mac = Hmac.sha256(key.reveal(), seconds + "." + body);
+    return "t=%d,v1=%s".formatted(seconds, HexFormat.of().formatHex(mac));
   }
 }

@@ -1,5 +1,9 @@
 package io.lumeo.alerts.channel;
 
+import io.lumeo.common.ProxyVariables;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.HttpClient;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -10,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -17,24 +22,66 @@ import org.jspecify.annotations.Nullable;
 /// Posts to configured URLs, and classifies failures as temporary or permanent.
 ///
 /// A name is resolved once, and the connection goes to an address that the [SsrfAddressFilter]
-/// allows, which defeats DNS rebinding. Redirects and proxies would bypass the check. Thread-safe.
+/// allows, which defeats DNS rebinding. Redirects would bypass the check. A proxy resolves the name
+/// again, so its own rules are the last defense. Thread-safe.
 ///
-/// @param deadline for one request, from the name lookup to the status
-/// @param tls null for the JVM's trust store
+/// @param deadline for one request, from the name lookup to the end of the reply
+/// @param tls null for the system's trust store
 public record WebhookSender(
     SsrfAddressFilter rule,
     Duration deadline,
     @Nullable SSLContext tls,
-    HttpClient.HostResolver resolver) {
-  /// Creates a sender that uses the default resolver and trust store.
+    HttpClient.HostResolver resolver,
+    ProxyVariables proxies) {
+
+  private static final int MAX_REPLY_BYTES = 4096;
+  private static final int MAX_QUOTED_LENGTH = 200;
+
+  /// The parts of a URL and of a header that may be keys.
+  private static final Pattern POSSIBLE_SECRET = Pattern.compile("[\\w.~%+-]{8,}");
+
+  /// Creates a sender that uses no proxy.
+  public WebhookSender(
+      SsrfAddressFilter rule,
+      Duration deadline,
+      @Nullable SSLContext tls,
+      HttpClient.HostResolver resolver) {
+    this(rule, deadline, tls, resolver, ProxyVariables.NONE);
+  }
+
+  /// Creates a sender that uses the system's resolver, trust store and proxies.
   public static WebhookSender withTimeout(Duration deadline, SsrfAddressFilter rule) {
-    return new WebhookSender(rule, deadline, null, InetAddress::getAllByName);
+    return new WebhookSender(
+        rule, deadline, null, InetAddress::getAllByName, ProxyVariables.SYSTEM);
+  }
+
+  /// The start of a reply's body.
+  ///
+  /// @param quoted the same without the request's secrets
+  record Reply(String endpoint, String text, String quoted) {
+
+    /// Null unless it is JSON.
+    @Nullable Object json() {
+      try {
+        return Json.readOutput(endpoint, text);
+      } catch (InvalidJsonException _) {
+        return null; // most receivers answer with plain text, or nothing
+      }
+    }
+
+    NotificationDeliveryException refusal(String what, boolean isTemporary) {
+      var message = "%s %s%s".formatted(endpoint, what, quoted.isEmpty() ? "" : ": " + quoted);
+      return isTemporary
+          ? NotificationDeliveryException.temporary(message)
+          : NotificationDeliveryException.permanent(
+              message + "; check the address, the template and the key");
+    }
   }
 
   /// Posts `body`. Exceptions name only host and port, since the rest of the URL is often a secret.
   ///
   /// @throws NotificationDeliveryException unless the answer is a 2xx
-  void post(URI address, Map<String, String> headers, byte[] body)
+  Reply post(URI address, Map<String, String> headers, byte[] body)
       throws NotificationDeliveryException {
     if (address.getHost() == null
         || address.getPort() > 0xffff
@@ -43,12 +90,48 @@ public record WebhookSender(
       throw NotificationDeliveryException.permanent(
           "the URL must be http://HOST/… or https://HOST/…, without credentials");
     }
-    var client = new HttpClient(deadline, 0, tls, this::allowed);
     try {
-      checkStatus(address.getRawAuthority(), client.send("POST", address, headers, body).status());
+      var client = new HttpClient(deadline, MAX_REPLY_BYTES, tls, this::allowed, proxyFor(address));
+      var response = client.sendAndTruncate("POST", address, headers, body);
+      var text = new String(response.bytes(MAX_REPLY_BYTES), StandardCharsets.UTF_8);
+      var sent =
+          address.getRawPath() + "?" + address.getRawQuery() + " " + headers.get("Authorization");
+      var reply = new Reply(address.getRawAuthority(), text, quote(text, sent));
+      checkStatus(reply, response.status());
+      return reply;
     } catch (IOException e) {
       throw failure(address, e);
     }
+  }
+
+  private ProxyVariables.@Nullable Proxy proxyFor(URI address) throws IOException {
+    try {
+      var proxy = proxies.proxyFor(address).orElse(null);
+      if (proxy != null) {
+        requireNotForbidden(address.getHost());
+      }
+      return proxy;
+    } catch (IllegalArgumentException malformed) {
+      throw new IOException(malformed.getMessage(), malformed);
+    }
+  }
+
+  private void requireNotForbidden(String host) throws ForbiddenAddressException {
+    try {
+      var _ = allowed(host);
+    } catch (ForbiddenAddressException e) {
+      throw e;
+    } catch (UnknownHostException _) {
+      // Often only the proxy can resolve public names.
+    }
+  }
+
+  private static String quote(String reply, String sent) {
+    var quoted = reply.strip().replaceAll("\\s+", " ");
+    for (var secret : POSSIBLE_SECRET.matcher(sent).results().toList()) {
+      quoted = Secret.of(secret.group()).removeFrom(quoted);
+    }
+    return HumanFormat.escape(quoted.substring(0, Math.min(quoted.length(), MAX_QUOTED_LENGTH)));
   }
 
   /// Sends a [DeadMansSwitchPing] to `address`.
@@ -76,22 +159,18 @@ public record WebhookSender(
     return allowed;
   }
 
-  private static void checkStatus(String endpoint, int status)
-      throws NotificationDeliveryException {
+  private static void checkStatus(Reply reply, int status) throws NotificationDeliveryException {
     if (status >= 200 && status < 300) {
       return;
     }
     if (status >= 300 && status < 400) {
       throw NotificationDeliveryException.permanent(
           "%s returned HTTP %d: redirects are not followed; configure the target URL"
-              .formatted(endpoint, status));
+              .formatted(reply.endpoint(), status));
     }
-    var message = "%s returned HTTP %d".formatted(endpoint, status);
-    var isTemporary = status == 408 || status == 425 || status == 429 || status >= 500;
-    throw isTemporary
-        ? NotificationDeliveryException.temporary(message)
-        : NotificationDeliveryException.permanent(
-            message + "; check the address, the template and the key");
+    throw reply.refusal(
+        "returned HTTP " + status,
+        status == 408 || status == 425 || status == 429 || status >= 500);
   }
 
   private NotificationDeliveryException failure(URI address, IOException cause) {

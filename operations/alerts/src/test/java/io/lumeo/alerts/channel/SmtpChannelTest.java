@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.FutureTask;
@@ -165,6 +166,60 @@ class SmtpChannelTest {
       assertThat(heard.get())
           .containsSubsequence("STARTTLS", "(secret)", "AUTH", "MAIL", "RCPT", "DATA", "QUIT");
     }
+  }
+
+  @Test
+  void everyoneWhoCanIsReachedOnceAndGreylistingIsRetried() throws Exception {
+    var context =
+        new NotificationChannelContext(
+            AlertFixtures.CONTEXT.secrets(),
+            AlertFixtures.CONTEXT.programs(),
+            AlertFixtures.CONTEXT.clock());
+    try (var script = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      var to = List.of("good@example.org", "grey@example.org", "gone@example.org");
+      var channel = channel(script.getLocalPort(), Security.NONE, null, null, to);
+      var gone = "550 5.1.1 no such user";
+
+      var first = accept(script, Map.of("grey", "451 4.7.1 greylisted", "gone", gone));
+      assertThatThrownBy(() -> channel.deliver(AlertFixtures.firing("snap"), context))
+          .hasMessageContainingAll("451 4.7.1 greylisted", gone, "not reached grey@")
+          .matches(failure -> !((NotificationDeliveryException) failure).isPermanent());
+      assertThat(first.get()).containsExactly("good");
+
+      var second = accept(script, Map.of("gone", gone));
+      assertThatThrownBy(() -> channel.deliver(AlertFixtures.firing("snap"), context))
+          .hasMessageContainingAll(gone, "not reached gone@")
+          .matches(failure -> ((NotificationDeliveryException) failure).isPermanent());
+      assertThat(second.get()).containsExactly("grey");
+    }
+  }
+
+  /// Serves one session, and returns the users who got the message.
+  private static FutureTask<List<String>> accept(
+      ServerSocket script, Map<String, String> refusals) {
+    var session =
+        new FutureTask<List<String>>(() -> {
+          var accepted = new ArrayList<String>();
+          var delivered = List.<String>of();
+          try (var socket = script.accept()) {
+            say(socket, "220 here");
+            for (var line = line(socket); !line.equals("QUIT"); line = line(socket)) {
+              var user = line.replaceAll("^RCPT TO:<|@.*", "");
+              if (line.equals("DATA")) {
+                say(socket, "354 go on");
+                while (!line(socket).equals(".")) {
+                  delivered = accepted;
+                }
+              } else if (line.startsWith("RCPT") && !refusals.containsKey(user)) {
+                accepted.add(user);
+              }
+              say(socket, refusals.getOrDefault(user, "250 well"));
+            }
+          }
+          return delivered;
+        });
+    Thread.ofVirtual().start(session);
+    return session;
   }
 
   /// Plays the server side of an SMTP session and returns the received verbs.

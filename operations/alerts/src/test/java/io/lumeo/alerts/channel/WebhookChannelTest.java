@@ -191,4 +191,51 @@ class WebhookChannelTest {
                 .map(notice -> notice.alert().fingerprint())
                 .toList());
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/robot/send?access_token=0123456789abcdef, /text/content, errcode",
+    "/cgi-bin/webhook/send?key=0123456789abcdef, /text/content, errcode",
+    "/open-apis/bot/v2/hook/0123456789abcdef, /content/text, code"
+  })
+  void aRobotGetsItsOwnFormatAndItsRefusalIsRead(String path, String text, String code)
+      throws Exception {
+    var channel = channel(path, WebhookFormat.GENERIC);
+    receiver.reply = "{\"%s\": 0}".formatted(code);
+    channel.deliver(AlertFixtures.firing(HOSTILE), AlertFixtures.CONTEXT);
+    assertThat(AlertFixtures.json(receiver.only().body()).at(text).asString())
+        .contains("everyone")
+        .doesNotContain("<");
+
+    receiver.reply = "{\"%s\": 93000, \"msg\": \"bad key 0123456789abcdef\"}".formatted(code);
+    assertThatThrownBy(() -> channel.deliver(AlertFixtures.firing("a"), AlertFixtures.CONTEXT))
+        .hasMessageContaining("bad key ***")
+        .matches(failure -> ((NotificationDeliveryException) failure).isPermanent());
+
+    receiver.reply = "{\"%s\": 45009}".formatted(code);
+    assertThatThrownBy(() -> channel.deliver(AlertFixtures.firing("a"), AlertFixtures.CONTEXT))
+        .matches(failure -> !((NotificationDeliveryException) failure).isPermanent());
+  }
+
+  /// The expected values are from `openssl dgst -sha256 -hmac`.
+  @Test
+  void robotsGetTheirOwnSignatures() throws Exception {
+    channel("/robot/send?access_token=a", WebhookFormat.DINGTALK)
+        .deliver(AlertFixtures.firing("a"), AlertFixtures.CONTEXT);
+    channel("/", WebhookFormat.FEISHU).deliver(AlertFixtures.firing("a"), AlertFixtures.CONTEXT);
+
+    assertThat(receiver.requests.getFirst().path())
+        .endsWith("&timestamp=1772366400000&sign=j7gOieaw4811LH1Co8akZoFH2KJYqW7L%2FTJOylyiAz8%3D");
+    assertThat(receiver.requests.getLast().body())
+        .contains("\"sign\":\"lCbjX1tg9dq4PgDx7s9j3N3xpUyYTWplbPFL//ZsTXY=\"");
+  }
+
+  @Test
+  void aLongReplyIsNoFailure() throws Exception {
+    receiver.reply = "<html>".repeat(100_000);
+
+    channel("/", WebhookFormat.GENERIC).deliver(AlertFixtures.firing("a"), AlertFixtures.CONTEXT);
+
+    assertThat(receiver.requests).hasSize(1);
+  }
 }

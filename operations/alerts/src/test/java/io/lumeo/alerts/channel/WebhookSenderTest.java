@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.RecordingHttpServer;
+import io.lumeo.common.ProxyVariables;
 import io.lumeo.testing.TestCertificate;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -144,6 +146,33 @@ class WebhookSenderTest {
       assertThat(asked).hasValue(1);
       assertThat(receiver.only().header("Host")).isEqualTo("rebinding.example:" + receiver.port());
       assertThat(receiver.only().path()).isEqualTo("/a%20b?c=%C3%BC");
+    }
+  }
+
+  @Test
+  void aProxyGetsTheRequestsForPublicNamesOnly() throws Exception {
+    try (var proxy = RecordingHttpServer.open()) {
+      var variables = Map.of("http_proxy", "127.0.0.1:" + proxy.port(), "NO_PROXY", ".lan.example");
+      var sender =
+          new WebhookSender(
+              SsrfAddressFilter.PUBLIC_ONLY,
+              SOON,
+              null,
+              host -> {
+                if (host.equals("inner.example")) {
+                  return new InetAddress[] {InetAddress.getLoopbackAddress()};
+                }
+                throw new UnknownHostException(host);
+              },
+              new ProxyVariables(name -> Optional.ofNullable(variables.get(name))));
+
+      sender.post(URI.create("http://hook.example/x"), Map.of(), BODY);
+
+      assertThatThrownBy(() -> sender.post(URI.create("http://inner.example/"), Map.of(), BODY))
+          .hasMessageContaining("private or local address");
+      assertThatThrownBy(() -> sender.post(URI.create("http://a.lan.example/"), Map.of(), BODY))
+          .hasMessageContaining("cannot resolve");
+      assertThat(proxy.only().path()).isEqualTo("http://hook.example/x");
     }
   }
 

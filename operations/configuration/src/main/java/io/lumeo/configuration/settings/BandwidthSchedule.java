@@ -85,7 +85,7 @@ public record BandwidthSchedule(String text, NavigableMap<LocalTime, OptionalLon
     if (text.equals("off")) {
       return OptionalLong.empty();
     }
-    long bytes = ConfigScalarTypes.size(text.replaceFirst("/s$", ""));
+    long bytes = ConfigScalarTypes.rate(text);
     if (bytes < MIN_BYTES_PER_SECOND) {
       throw new InvalidConfigValueException(
           "has a rate below %s per second; write 'off' for no limit"

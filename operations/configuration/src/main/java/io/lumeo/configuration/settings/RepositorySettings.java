@@ -5,13 +5,17 @@ import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.soabase.recordbuilder.core.RecordBuilder;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /// The address and credentials of a backup repository.
 ///
 /// @param password empty to use the `RESTIC_PASSWORD*` variables
+/// @param caBundle the only authorities to trust; empty for those of the environment or the system
 /// @param uploadLimit in bytes per second
+@RecordBuilder
 public record RepositorySettings(
     String name,
     String address,
@@ -19,7 +23,9 @@ public record RepositorySettings(
     Optional<String> accessKeyId,
     Optional<SecretSource> secretAccessKey,
     Optional<String> region,
-    Optional<Long> uploadLimit) {
+    Optional<Path> caBundle,
+    Optional<Long> uploadLimit)
+    implements RepositorySettingsRecordBuilder.With {
   /// The form of a name.
   public static final String NAME_PATTERN = "^[a-z0-9][a-z0-9_-]*$";
 
@@ -37,6 +43,7 @@ public record RepositorySettings(
           "secretAccessKey",
           "secretAccessKeyFile",
           "region",
+          "caBundle",
           "uploadLimit");
 
   public static final ConfigSection<RepositorySettings> SECTION =
@@ -53,6 +60,7 @@ public record RepositorySettings(
     return new RepositorySettings(
         address,
         address,
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
@@ -81,8 +89,12 @@ public record RepositorySettings(
             ConfigScalarTypes.TEXT,
             "the bucket's region (default: the agent's AWS settings)")
         .optional(
+            "caBundle",
+            ConfigScalarTypes.PATH,
+            "a PEM file of the only authorities to trust (default: those of the system)")
+        .optional(
             "uploadLimit",
-            ConfigScalarTypes.SIZE.where(bytes -> bytes >= 256 << 10, "must be at least 256KiB"),
+            ConfigScalarTypes.RATE.where(bytes -> bytes >= 256 << 10, "must be at least 256KiB"),
             "the most to upload per second")
         .withCheck(values -> {
           if (values.has("accessKeyId")
@@ -90,18 +102,6 @@ public record RepositorySettings(
             values.addError("set both accessKeyId and secretAccessKey, or neither");
           }
         });
-  }
-
-  /// Returns a copy with another upload limit.
-  public RepositorySettings withUploadLimit(Optional<Long> uploadLimit) {
-    return new RepositorySettings(
-        name, address, password, accessKeyId, secretAccessKey, region, uploadLimit);
-  }
-
-  /// Returns a copy with another password.
-  public RepositorySettings withPassword(Optional<SecretSource> password) {
-    return new RepositorySettings(
-        name, address, password, accessKeyId, secretAccessKey, region, uploadLimit);
   }
 
   /// Returns the name of the server's component for the repository at an address.

@@ -19,11 +19,6 @@ import java.util.stream.Stream;
 public final class RetentionConfigSection {
   private static final ConfigScalarType<Integer> COUNT =
       ConfigScalarTypes.integer(0, RetentionPolicy.MAX_KEPT);
-  private static final ConfigScalarType<Duration> MAX_AGE =
-      ConfigScalarType.matching(
-          "a duration such as 30d, or never",
-          "^(never|([1-9][0-9]{0,8}[smhdw])+)$",
-          text -> text.equals("never") ? Duration.ZERO : ConfigScalarTypes.duration(text));
   private static final String PERIODS =
       "keep one snapshot for each of the last N %s that have snapshots";
   private static final List<String> RULES =
@@ -48,7 +43,7 @@ public final class RetentionConfigSection {
               "keep all snapshots younger than this")
           .withDefault(
               "deletedVolumes",
-              MAX_AGE,
+              ConfigScalarTypes.AGE_LIMIT,
               "never",
               "the age at which the snapshots of a deleted volume expire, despite the other rules; not for copies and backups")
           .withDefault(

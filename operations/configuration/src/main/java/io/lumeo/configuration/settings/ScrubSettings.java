@@ -17,7 +17,7 @@ public record ScrubSettings(boolean enabled, String schedule, ZoneId zone, long 
           .withDefault("zone", ConfigScalarTypes.ZONE, "UTC", "the time zone of the schedule")
           .withDefault(
               "readLimit",
-              ConfigScalarTypes.SIZE.where(bytes -> bytes >= 256 << 10, "must be at least 256KiB"),
+              ConfigScalarTypes.RATE.where(bytes -> bytes >= 256 << 10, "must be at least 256KiB"),
               "100MiB",
               "the most to read from a pool per second");
 

@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.composer.Composer;
@@ -32,6 +34,9 @@ public final class BoundedYamlParser {
 
   /// Limits the alias expansion of long values and keys.
   private static final int MAX_EXPANDED_CHARACTERS = 4 * MAX_CHARACTERS;
+
+  private static final Pattern RESERVED_START =
+      Pattern.compile("[:\\[,-]\\s*([@%`]|\\*(?![A-Za-z0-9_]))");
 
   private final String file;
   private final List<ConfigError> errors;
@@ -88,7 +93,7 @@ public final class BoundedYamlParser {
           : Optional.empty();
     } catch (MarkedYamlEngineException e) {
       var mark = e.getProblemMark().or(e::getContextMark);
-      addError(position(mark), "invalid YAML: " + ConfigErrorText.sanitize(problem(e)));
+      addError(position(mark), "invalid YAML: " + ConfigErrorText.sanitize(problem(e, text)));
     } catch (YamlEngineException e) {
       addError(
           SourcePosition.start(file),
@@ -97,10 +102,21 @@ public final class BoundedYamlParser {
     return Optional.empty();
   }
 
-  /// The most common error has its advice beyond the length shown.
-  private static String problem(MarkedYamlEngineException failure) {
+  /// The parser's own words do not help with the most common mistakes.
+  private static String problem(MarkedYamlEngineException failure, String text) {
     var message = String.valueOf(failure.getProblem());
-    return message.contains("(TAB)") ? "tabs are not allowed here; indent with spaces" : message;
+    if (message.contains("(TAB)")) {
+      return "tabs are not allowed here; indent with spaces";
+    }
+    return failure
+        .getContextMark()
+        .or(failure::getProblemMark)
+        .flatMap(mark -> text.lines().skip(mark.getLine()).findFirst())
+        .map(RESERVED_START::matcher)
+        .filter(Matcher::find)
+        .map(value ->
+            "a value that starts with %s is special; put it in quotes".formatted(value.group(1)))
+        .orElse(message);
   }
 
   /// Checks the limits on the event stream first: composing is recursive, so deep nesting would

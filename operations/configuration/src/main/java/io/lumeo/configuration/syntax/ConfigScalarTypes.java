@@ -3,12 +3,12 @@ package io.lumeo.configuration.syntax;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.InvalidQuantityException;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.CronSyntaxException;
 import io.lumeo.policies.SizeOrPercent;
-import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -21,12 +21,16 @@ import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /// The scalar types of the configuration.
 public final class ConfigScalarTypes {
   private static final String ENVIRONMENT = "env:";
-  private static final Pattern SIZE_PARTS = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) ?([A-Za-z]*)");
+  private static final String SIZE_PATTERN =
+      "[0-9]+(\\.[0-9]+)? ?([BbSs]|[KMGTPEkmgtpe][iI]?[Bb]?)";
+  private static final String DURATION_PATTERN =
+      "([0-9]{1,9} ?(ms|sec|min|mo|[smhdwy]|(second|minute|hour|day|week|month|year)s?) ?)+";
   private static final Pattern ENVIRONMENT_NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
 
   public static final ConfigScalarType<Boolean> BOOLEAN =
@@ -61,23 +65,38 @@ public final class ConfigScalarTypes {
       ConfigScalarType.matching("a single line of text", "^[^\\r\\n\\t]{1,500}$");
 
   public static final ConfigScalarType<Duration> DURATION =
-      ConfigScalarType.<Duration>matching(
+      ConfigScalarType.<Duration>text(
               "a duration such as 100ms, 30s, 5m, 1h30m, 7d or 2w",
-              "^([0-9]{1,9}(ms|s|m|h|d|w))+$",
+              Map.of("pattern", "^" + DURATION_PATTERN + "$"),
               ConfigScalarTypes::duration)
           .withUnit();
+
+  /// A positive duration, or `never`, which is zero.
+  public static final ConfigScalarType<Duration> AGE_LIMIT =
+      ConfigScalarType.text(
+          "a duration such as 30d, or never",
+          Map.of("pattern", "^(never|" + DURATION_PATTERN + ")$"),
+          ConfigScalarTypes::ageLimit);
 
   public static final ConfigScalarType<Long> SIZE =
       ConfigScalarType.<Long>text(
               "a size such as 512MiB, 10GiB or 1.5TiB",
-              Map.of("pattern", "^[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE]i?B?)$"),
+              Map.of("pattern", "^" + SIZE_PATTERN + "$"),
               ConfigScalarTypes::size)
+          .withUnit();
+
+  /// Bytes per second.
+  public static final ConfigScalarType<Long> RATE =
+      ConfigScalarType.<Long>text(
+              "a rate such as 10MiB or 10MiB/s",
+              Map.of("pattern", "^" + SIZE_PATTERN + "(/s)?$"),
+              ConfigScalarTypes::rate)
           .withUnit();
 
   public static final ConfigScalarType<SizeOrPercent> AMOUNT =
       ConfigScalarType.<SizeOrPercent>text(
               "a size such as 10GiB or a percentage such as 20%",
-              Map.of("pattern", "^([0-9]{1,4}%|[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE]i?B?))$"),
+              Map.of("pattern", "^([0-9]{1,4}%|" + SIZE_PATTERN + ")$"),
               text ->
                   text.endsWith("%")
                       ? new SizeOrPercent.Percent(percent(text, 1000))
@@ -90,7 +109,9 @@ public final class ConfigScalarTypes {
 
   public static final ConfigScalarType<String> SCHEDULE =
       ConfigScalarType.text(
-          "a schedule such as '15 3 * * *' or '@daily'", Map.of(), ConfigScalarTypes::schedule);
+          "a schedule such as daily, 02:30 or '*/15 * * * *'",
+          Map.of(),
+          ConfigScalarTypes::schedule);
 
   public static final ConfigScalarType<Instant> TIMESTAMP =
       ConfigScalarType.matching(
@@ -122,7 +143,7 @@ public final class ConfigScalarTypes {
   public static final ConfigScalarType<String> MAIL_ADDRESS =
       ConfigScalarType.matching(
           "a mail address such as ops@example.com",
-          "^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]+@[A-Za-z0-9.-]+$");
+          "^([A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]+@[A-Za-z0-9.-]+|[^<>\\r\\n]*<[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]+@[A-Za-z0-9.-]+>)$");
 
   /// An argument of a command.
   public static final ConfigScalarType<String> ARGUMENT =
@@ -261,39 +282,40 @@ public final class ConfigScalarTypes {
   }
 
   /// Parses a duration.
-  ///
-  /// @throws InvalidConfigValueException if it exceeds 100 years
   public static Duration duration(String text) throws InvalidConfigValueException {
-    var total = UnitFormat.parseDuration(text);
-    if (total.compareTo(Duration.ofDays(36_525)) > 0) {
-      throw new InvalidConfigValueException("is longer than a century");
-    }
-    return total;
+    return quantity(text, UnitFormat::parseDuration);
   }
 
-  /// Parses a size into bytes.
-  ///
-  /// @throws InvalidConfigValueException if the number or the unit is invalid
-  public static long size(String text) throws InvalidConfigValueException {
-    var parts = SIZE_PARTS.matcher(text);
-    if (!parts.matches()) {
-      throw new InvalidConfigValueException("is not a size such as 512MiB, 10GiB or 1.5TiB");
+  private static Duration ageLimit(String text) throws InvalidConfigValueException {
+    if (text.equals("never")) {
+      return Duration.ZERO;
     }
-    var unit = parts.group(2);
-    if (unit.isEmpty()) {
-      throw new InvalidConfigValueException(
-          "has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
+    var age = duration(text);
+    if (age.toSeconds() == 0) {
+      throw new InvalidConfigValueException("is not a duration such as 30d, or never");
+    }
+    return age;
+  }
+
+  /// Parses a size into bytes. It needs a unit.
+  public static long size(String text) throws InvalidConfigValueException {
+    return quantity(text, UnitFormat::parseSize);
+  }
+
+  /// Parses bytes per second. They need a unit.
+  public static long rate(String text) throws InvalidConfigValueException {
+    return quantity(text, UnitFormat::parseRate);
+  }
+
+  private static <T> T quantity(String text, Function<String, T> parser)
+      throws InvalidConfigValueException {
+    if (text.matches("[0-9.]+")) {
+      throw new InvalidConfigValueException("has no unit");
     }
     try {
-      var bytes = UnitFormat.toBytes(new BigDecimal(parts.group(1)), unit);
-      if (bytes.isEmpty()) {
-        throw new InvalidConfigValueException(
-            "has the unknown unit '%s'; use B, KiB, MiB, GiB, TiB, PiB or EiB"
-                .formatted(ConfigErrorText.sanitize(unit)));
-      }
-      return bytes.getAsLong();
-    } catch (IllegalArgumentException e) {
-      throw new InvalidConfigValueException(String.valueOf(e.getMessage()));
+      return parser.apply(text);
+    } catch (InvalidQuantityException e) {
+      throw new InvalidConfigValueException(e.problem());
     }
   }
 
@@ -317,7 +339,9 @@ public final class ConfigScalarTypes {
   }
 
   private static ZoneId zone(String text) throws InvalidConfigValueException {
-    if (ZoneId.getAvailableZoneIds().contains(text)) {
+    // A machine whose TZ is a POSIX rule has only an offset.
+    if (ZoneId.getAvailableZoneIds().contains(text)
+        || text.matches("GMT[+-](0\\d|1[0-4]):[0-5]\\d")) {
       return ZoneId.of(text);
     }
     var hint = ConfigErrorText.didYouMean(text, ZoneId.getAvailableZoneIds());

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.syntax;
 
 import io.lumeo.alerts.channel.SecretSource;
-import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.RecordFactory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +84,7 @@ public final class ConfigValues {
 
   /// Creates the record, as [ConfigSection] describes.
   public <R extends Record> R bind(Class<R> type) {
-    return JsonRecordMapper.create(
+    return RecordFactory.create(
         type,
         component -> {
           var function = computed.get(component.getName());

@@ -34,7 +34,7 @@ class BandwidthScheduleTest {
       textBlock =
           """
           100                 | has no unit
-          100Mbit             | unknown unit
+          100Mbit             | is in bits
           0M                  | write 'off'
           25:00,1M            | TIME,RATE
           08:00,1M 18:00      | TIME,RATE

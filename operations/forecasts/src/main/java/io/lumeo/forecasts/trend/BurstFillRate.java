@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record BurstFillRate(double bytesPerSecond, @Nullable Duration toFull) {
   private static final Duration WINDOW = Duration.ofMinutes(10);
   private static final Duration ENDED_AFTER = Duration.ofMinutes(5);
+  private static final Duration STOPPED_AFTER = Duration.ofMinutes(1);
   private static final Duration MAX_TIME_TO_FULL = Duration.ofDays(3650);
   private static final double QUANTILE = 0.95;
   private static final int MIN_RATES = 3;
@@ -115,6 +116,9 @@ public record BurstFillRate(double bytesPerSecond, @Nullable Duration toFull) {
       return null;
     }
     var last = samples.getLast();
+    if (last.value() < limitBytes && hasStopped(samples)) {
+      return null;
+    }
     var lowest = samples.stream().mapToDouble(TimeSeriesSample::value).min().orElseThrow();
     var sustained = Math.max(0, last.value() - lowest - largestJump(samples));
     if (sustained * MAX_PROJECTION >= limitBytes - last.value()) {
@@ -125,6 +129,16 @@ public record BurstFillRate(double bytesPerSecond, @Nullable Duration toFull) {
             WINDOW.toSeconds(), Duration.between(samples.getFirst().at(), last.at()).toSeconds());
     var averaged = at(sustained / seconds, last, limitBytes);
     return averaged.fillsWithin(toFull) ? toFull : averaged.toFull();
+  }
+
+  /// Whether usage has not grown for [#STOPPED_AFTER].
+  private static boolean hasStopped(List<TimeSeriesSample> samples) {
+    var last = samples.getLast();
+    return samples.reversed().stream()
+        .filter(sample -> !sample.at().isAfter(last.at().minus(STOPPED_AFTER)))
+        .findFirst()
+        .filter(earlier -> earlier.value() >= last.value())
+        .isPresent();
   }
 
   private static double largestJump(List<TimeSeriesSample> samples) {

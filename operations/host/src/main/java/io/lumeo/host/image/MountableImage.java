@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemCommands;
+import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.host.VolumeMounter;
@@ -266,20 +267,24 @@ public final class MountableImage implements Closeable {
     return table;
   }
 
-  /// A full probe reads twenty times as much as a mount, so the usual types are tried first.
+  /// `blkid` reads twenty times as much as a mount, so the usual types are recognized without it.
   private String probe(VolumeRange range) throws IOException {
-    var usual = probe(range, "--match-types=ext2,ext3,ext4,xfs");
-    return usual.isEmpty() ? probe(range, "--usages=filesystem,raid,crypto,other") : usual;
+    var start = new byte[FileSystemSuperblock.BYTES];
+    if (range.lengthBytes() >= start.length) {
+      device.read(range.offset(), MemorySegment.ofArray(start));
+    }
+    var usual = new FileSystemSuperblock(ByteBuffer.wrap(start)).driver();
+    return usual.isPresent() ? usual.get() : probeAll(range);
   }
 
-  private String probe(VolumeRange range, String filter) throws IOException {
+  private String probeAll(VolumeRange range) throws IOException {
     var result =
         TOOLS.run(
             UTIL_LINUX,
             List.of(
                 "blkid",
                 "--probe",
-                filter,
+                "--usages=filesystem,raid,crypto,other",
                 "--offset=" + (window.offset() + range.offset()),
                 "--size=" + range.lengthBytes(),
                 "--match-tag=TYPE",

@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The record of one attachment: a JSON object with the attachment's fields, and its [StackState]
-/// in `stack`. The state of a record without that field is in [LegacyFlagFiles].
+/// in `stack`.
 ///
 /// Each change replaces the file by a rename, so readers need no lock, and a killed writer leaves
 /// the old record. Writers have a lock of their own that is never held during I/O to a device, so
@@ -33,54 +33,52 @@ public record AttachmentRecordFile(Path directory) {
 
   private static final String STACK = "stack";
 
+  /// Holds the state if the record is unreadable, so that the device can still be released.
+  private static final String SPARE_STATE = "state";
+
   public Path path() {
     return Path.of(directory + SUFFIX);
   }
 
   /// Reads a file that any release may have written. Empty if it does not exist.
   public static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
-    var fields = readFields(file);
-    return fields.isEmpty()
-        ? Optional.empty()
-        : Optional.of(JsonRecordMapper.fromTreeOfAnyRelease(fields.get(), type));
+    return convert(readFields(file), type);
   }
 
-  /// The current state. That of an unreadable record is incomplete.
+  /// Reads the attachment's fields. Empty if the record does not exist.
+  public <T> Optional<T> read(Class<T> type) throws IOException {
+    return convert(fields(), type);
+  }
+
+  /// The current state. That of an unreadable record has only the changes since its damage.
   public StackState stack() {
     try {
-      return stackIn(readFields(path()).orElse(Map.of())).orElseGet(flags()::read);
+      var fields = fields();
+      return fields.isPresent() ? stackIn(fields.get()) : spareState();
     } catch (IOException _) {
-      return flags().read(); // the daemon and the doctor report the reason
+      return spareState(); // the daemon and the doctor report the reason
     }
-  }
-
-  /// Whether it exists, and release 0.3.0 can read it.
-  public boolean isLegacy() throws IOException {
-    return readFields(path()).filter(fields -> !fields.containsKey(STACK)).isPresent();
   }
 
   /// Writes a new record, which every user can read.
-  ///
-  /// @param isLegacy whether release 0.3.0 must be able to use it
-  public void create(Record attachment, boolean isLegacy) throws IOException {
+  public void create(Record attachment) throws IOException {
     var fields = JsonRecordMapper.fields(attachment);
-    if (!isLegacy) {
-      fields.put(STACK, StackState.INITIAL);
-    }
+    fields.put(STACK, StackState.INITIAL);
     try (var _ = lock("record-")) {
-      write(fields);
+      write(path(), fields);
+    }
+  }
+
+  /// Rewrites the record if it has an [earlier format][AttachmentRecordV1], as every change does.
+  public void upgrade() throws IOException {
+    if (readFields(path()).filter(fields -> !fields.containsKey(STACK)).isPresent()) {
+      putAll(Map.of());
     }
   }
 
   /// Replaces the attachment's fields and keeps the state. Does nothing if the record is gone.
   public void replace(Record attachment) throws IOException {
-    try (var _ = lock("record-")) {
-      var fields = readFields(path()).orElse(null);
-      if (fields != null) {
-        fields.putAll(JsonRecordMapper.fields(attachment));
-        write(fields);
-      }
-    }
+    putAll(JsonRecordMapper.fields(attachment));
   }
 
   /// Changes the state atomically.
@@ -89,7 +87,7 @@ public record AttachmentRecordFile(Path directory) {
   public void update(UnaryOperator<StackState> change) throws IOException {
     try (var _ = lock("record-")) {
       if (!tryUpdate(change)) {
-        flags().write(change.apply(flags().read()));
+        write(directory.resolve(SPARE_STATE), JsonRecordMapper.fields(change.apply(spareState())));
       }
     }
   }
@@ -117,26 +115,59 @@ public record AttachmentRecordFile(Path directory) {
         locks.resolve(prefix + String.valueOf(directory.getFileName()).substring(0, 3)));
   }
 
-  /// Returns false if the record has no usable state.
+  private void putAll(Map<String, @Nullable Object> changed) throws IOException {
+    try (var _ = lock("record-")) {
+      var fields = fields().orElse(null);
+      if (fields != null) {
+        fields.putAll(changed);
+        write(path(), fields);
+      }
+    }
+  }
+
+  /// Returns false if the record is missing or unreadable.
   private boolean tryUpdate(UnaryOperator<StackState> change) throws IOException {
     try {
-      var fields = readFields(path()).orElseGet(LinkedHashMap::new);
-      var state = stackIn(fields);
-      if (state.isPresent()) {
-        fields.put(STACK, change.apply(state.get()));
-        write(fields);
+      var fields = fields().orElse(null);
+      if (fields != null) {
+        fields.put(STACK, change.apply(stackIn(fields)));
+        write(path(), fields);
       }
-      return state.isPresent();
-    } catch (InvalidJsonException | StorageException.Damaged unreadable) {
+      return fields != null;
+    } catch (InvalidJsonException
+        | StorageException.Damaged
+        | StorageException.Unsupported unreadable) {
       return false; // its device must still be released
     }
   }
 
-  private static Optional<StackState> stackIn(Map<String, @Nullable Object> fields)
+  private StackState spareState() {
+    try {
+      return read(directory.resolve(SPARE_STATE), StackState.class).orElse(StackState.INITIAL);
+    } catch (IOException _) {
+      return StackState.INITIAL; // the caller is not root
+    }
+  }
+
+  /// The fields of the record, in the current format.
+  private Optional<Map<String, @Nullable Object>> fields() throws IOException {
+    var fields = readFields(path());
+    if (fields.isPresent() && !fields.get().containsKey(STACK)) {
+      AttachmentRecordV1.upgrade(fields.get(), directory);
+    }
+    return fields;
+  }
+
+  private static StackState stackIn(Map<String, @Nullable Object> fields)
       throws InvalidJsonException {
-    return fields.containsKey(STACK)
-        ? Optional.of(JsonRecordMapper.fromTreeOfAnyRelease(fields.get(STACK), StackState.class))
-        : Optional.empty();
+    return JsonRecordMapper.fromTreeOfAnyRelease(fields.get(STACK), StackState.class);
+  }
+
+  private static <T> Optional<T> convert(
+      Optional<Map<String, @Nullable Object>> fields, Class<T> type) throws InvalidJsonException {
+    return fields.isEmpty()
+        ? Optional.empty()
+        : Optional.of(JsonRecordMapper.fromTreeOfAnyRelease(fields.get(), type));
   }
 
   private static Optional<Map<String, @Nullable Object>> readFields(Path file) throws IOException {
@@ -155,14 +186,10 @@ public record AttachmentRecordFile(Path directory) {
     }
   }
 
-  private void write(Map<String, @Nullable Object> fields) throws IOException {
+  private void write(Path file, Map<String, @Nullable Object> fields) throws IOException {
     var draft = Files.write(directory.resolve("record"), Json.write(fields));
     Files.setPosixFilePermissions(
         draft, PosixFilePermissions.fromString(TrustedDirectory.READABLE));
-    Files.move(draft, path(), StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  private LegacyFlagFiles flags() {
-    return new LegacyFlagFiles(directory);
+    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
   }
 }

@@ -10,7 +10,6 @@ import java.util.Optional;
 
 /// An exclusive `flock(2)`, which also excludes the other threads of this process.
 public record LockFile(int descriptor) implements Closeable {
-  private static final int LOCK_SH = 1;
 
   /// Waits for the lock. Creates the file if necessary.
   public static LockFile acquire(Path file) throws IOException {
@@ -24,7 +23,7 @@ public record LockFile(int descriptor) implements Closeable {
 
   /// Takes a shared lock for a moment, so that two callers do not mistake each other for a holder.
   public static boolean isHeld(Path file) throws IOException {
-    try (var lock = lock(file, LOCK_SH | LinuxSyscalls.LOCK_NB).orElse(null)) {
+    try (var lock = lock(file, LinuxSyscalls.LOCK_SH | LinuxSyscalls.LOCK_NB).orElse(null)) {
       return lock == null;
     }
   }

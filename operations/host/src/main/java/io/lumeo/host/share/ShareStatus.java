@@ -23,7 +23,17 @@ public record ShareStatus(VolumeShare share, List<PartProblem> problems) {
   }
 
   /// The reason why a part does not work.
-  public record PartProblem(Part part, String reason) {}
+  public record PartProblem(Part part, String reason) {
+
+    /// Says so in a clause about the named volume.
+    public String describe(String volume) {
+      return switch (part) {
+        case SNAPSHOTS ->
+            "'%s' has no snapshot directory and no Previous Versions: %s".formatted(volume, reason);
+        case SMB, NFS -> "the %s share of '%s' does not work: %s".formatted(part, volume, reason);
+      };
+    }
+  }
 
   public ShareStatus {
     problems = List.copyOf(problems);

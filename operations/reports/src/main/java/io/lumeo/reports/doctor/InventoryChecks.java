@@ -207,7 +207,12 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
   private void checkHealth(Volume volume) {
     var reason = volume.health().reason();
     switch (volume.health().state()) {
-      case OK, UNKNOWN, WARNING -> {}
+      case OK, UNKNOWN -> {}
+      case WARNING -> {
+        if (volume.isAtQuota()) {
+          problems.add(ProblemCode.VOLUME_AT_QUOTA, volume, reason, List.of());
+        }
+      }
       case DEGRADED -> problems.add(ProblemCode.VOLUME_DEGRADED, volume, reason, List.of());
       case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED ->
           problems.add(

@@ -26,6 +26,8 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
+import io.lumeo.storage.property.PropertyTable;
+import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.testing.RecordCopy;
 import java.time.Duration;
 import java.time.Instant;
@@ -499,6 +501,19 @@ class HealthCheckerTest {
                                 HealthStatus.State.DEGRADED,
                                 "a copy lags; `lvchange --refresh vg/root`"))),
             "a copy lags"),
+        row(
+            ProblemCode.VOLUME_AT_QUOTA,
+            WARNING,
+            "vg/root",
+            host ->
+                host.change(
+                    "root",
+                    v ->
+                        with(v, new HealthStatus(HealthStatus.State.WARNING, "at its quota"))
+                            .withAttributes(
+                                Volume.Attributes.NONE.withProperties(
+                                    PropertyValues.of(PropertyTable.QUOTA, 1L << 20)))),
+            "at its quota"),
         row(
             ProblemCode.VOLUME_SUSPENDED,
             CRITICAL,

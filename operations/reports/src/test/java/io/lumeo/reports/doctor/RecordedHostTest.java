@@ -66,6 +66,7 @@ class RecordedHostTest {
       case "lvm" ->
           ScriptedCommandRunner.success(
               "backup=1\nbackup_dir=\"/etc/lvm/backup\"\narchive_dir=\"/etc/lvm/archive\"\n");
+      case "thin_delta" -> ScriptedCommandRunner.success("0.9.0\n");
       case "lsblk" -> ScriptedCommandRunner.success("{}");
       case "grep" -> ScriptedCommandRunner.success("/etc/lvm/backup/main\0\tseqno = 99999\n");
       case "find" -> ScriptedCommandRunner.success("/etc/lvm/archive/main_00001-1.vg\n");
@@ -87,7 +88,8 @@ class RecordedHostTest {
   }
 
   private static HealthCheckReport examine(LvmStorageSystem system) throws StorageException {
-    var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
+    var diagnosis =
+        system.monitoring().diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
     return HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults());
   }

@@ -1,7 +1,7 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.copies.backup.ChunkedBucketImporter;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;

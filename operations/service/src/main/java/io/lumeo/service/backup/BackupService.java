@@ -2,9 +2,9 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.backup.LastBackupRecorder;
 import io.lumeo.agent.backup.RepositorySession;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.ClusterBackupPath;

@@ -9,12 +9,14 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.remote.RemotePoolConnector;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
+import io.lumeo.storage.naming.RemoteDirectory;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +36,14 @@ public record CopyTargetService(LocalServiceContext context) {
   public SnapshotCopyReport copy(
       StorageAddress source, String target, @Nullable String name, boolean salvage)
       throws IOException {
+    var remote = RemoteDirectory.parse(target);
+    if (remote.isPresent()) {
+      var connector = connector(remote.get().toString());
+      if (connector.isPresent()) {
+        connector.get().prepare();
+      }
+    }
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
-
     rejectImageFile(found, target);
     var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
     return copies()
@@ -54,8 +62,7 @@ public record CopyTargetService(LocalServiceContext context) {
     var destination = SnapshotCopyDestination.parse(target, retry, context.locator());
     boolean isLimited = false;
     for (var system : List.of(source.system(), destination.system())) {
-      var connector =
-          context.locator().locate(system).reader().extension(RemotePoolConnector.class);
+      var connector = connector(system);
       connector.ifPresent(remote -> remote.limitBandwidth(limit));
       isLimited |= connector.isPresent();
     }
@@ -71,6 +78,10 @@ public record CopyTargetService(LocalServiceContext context) {
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     var retry = RemedyAction.COMPARE_COPIES.of(found.name());
     return copies().compare(found, SnapshotCopyDestination.parse(target, retry, context.locator()));
+  }
+
+  private Optional<RemotePoolConnector> connector(String system) throws IOException {
+    return context.locator().locate(system).reader().extension(RemotePoolConnector.class);
   }
 
   private SnapshotCopyService copies() {

@@ -2,7 +2,6 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.migration.MigrationCutover;
 import io.lumeo.agent.migration.MigrationResult;
 import io.lumeo.agent.migration.MigrationStatus;
@@ -12,6 +11,7 @@ import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.migration.VolumeMigrator.Target;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AdmissionCheck;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;

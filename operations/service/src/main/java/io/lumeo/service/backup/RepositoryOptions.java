@@ -54,6 +54,11 @@ public record RepositoryOptions(
     return new RepositoryOptions(name, null, null, null, false, false);
   }
 
+  /// Whether [#password] has a source.
+  public boolean hasPassword(Function<String, Optional<String>> environment) {
+    return RepositoryPassword.hasSource(passwordFile, passwordCommand, environment);
+  }
+
   /// The password from these options, or else from restic's variables.
   ///
   /// @throws StorageException if there is none, or it is unreadable

@@ -10,6 +10,7 @@ import io.lumeo.copies.objects.RestServerUrl;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param address as [ObjectStores] opens it
 /// @param accessKeyId the S3 access key or the user of a REST server; null to use the settings of
 ///   each process that opens it
+/// @param caBundle is copied, because the server may not be able to read it
 /// @param uploadLimit in bytes per second; null for none
 public record RepositorySpec(
     String name,
@@ -30,10 +32,11 @@ public record RepositorySpec(
     @Nullable String accessKeyId,
     @Nullable Secret secretAccessKey,
     @Nullable String region,
+    @Nullable Path caBundle,
     @Nullable Long uploadLimit) {
-  /// Takes the key, region and endpoint of a bucket from the `AWS_*` variables, which an agent will
-  /// not have. A temporary key is left out. The user of a REST server comes from the address or
-  /// restic's variables.
+  /// Takes the key, region, authorities and endpoint of a bucket from the `AWS_*` variables, which
+  /// an agent will not have. A temporary key is left out. The user of a REST server comes from the
+  /// address or restic's variables.
   public static RepositorySpec of(
       String name,
       String address,
@@ -57,6 +60,7 @@ public record RepositorySpec(
           user.orElse(null),
           user.map(_ -> Secret.of(secret)).orElse(null),
           null,
+          environment.apply("RESTIC_CACERT").map(Path::of).orElse(null),
           uploadLimit);
     }
     Function<String, Optional<String>> aws =
@@ -76,6 +80,7 @@ public record RepositorySpec(
         key.orElse(null),
         key.flatMap(_ -> aws.apply("SECRET_ACCESS_KEY")).map(Secret::of).orElse(null),
         aws.apply("REGION").or(() -> aws.apply("DEFAULT_REGION")).orElse(null),
+        aws.apply("CA_BUNDLE").map(Path::of).orElse(null),
         uploadLimit);
   }
 
@@ -100,6 +105,7 @@ public record RepositorySpec(
         Optional.ofNullable(accessKeyId),
         Optional.ofNullable(secretAccessKey).map(SecretSource.Written::new),
         Optional.ofNullable(region),
+        Optional.ofNullable(caBundle),
         Optional.ofNullable(uploadLimit));
   }
 
@@ -114,6 +120,7 @@ public record RepositorySpec(
       keys.put("secretAccessKeyFile", prefix + ".key");
     }
     Optional.ofNullable(region).ifPresent(value -> keys.put("region", value));
+    Optional.ofNullable(caBundle).ifPresent(_ -> keys.put("caBundle", prefix + ".pem"));
     Optional.ofNullable(uploadLimit).ifPresent(bytes -> keys.put("uploadLimit", bytes + "B"));
     return keys;
   }
@@ -122,6 +129,9 @@ public record RepositorySpec(
   void writeSecrets(Path prefix) throws IOException {
     StateFileWriter.writePrivate(
         Path.of(prefix + ".password"), password.reveal().getBytes(StandardCharsets.UTF_8));
+    if (caBundle != null) {
+      StateFileWriter.writePrivate(Path.of(prefix + ".pem"), Files.readAllBytes(caBundle));
+    }
     if (secretAccessKey != null) {
       StateFileWriter.writePrivate(
           Path.of(prefix + ".key"), secretAccessKey.reveal().getBytes(StandardCharsets.UTF_8));

@@ -1,6 +1,8 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.RepositorySettings;
@@ -17,7 +19,7 @@ public record RepositoryView(
     String address,
     List<String> policies,
     boolean named,
-    @OmitIfNull @Nullable String warning) {
+    @JsonInclude(NON_NULL) @Nullable String warning) {
   static RepositoryView of(Configuration configuration, RepositorySettings repository) {
     return new RepositoryView(
         repository.name(),

@@ -1,7 +1,9 @@
 package io.lumeo.service.backup;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.Utf8Text;
 import io.lumeo.host.image.ImageMounter;
 import io.lumeo.host.image.MountableImage;
@@ -48,7 +50,8 @@ public record SnapshotDiffService(
   /// @param path from the root of its file system, after `N:` in partition N; that of a directory
   ///   ends with a slash
   /// @param oldPath null unless it was renamed
-  public record FileChange(ChangeKind change, String path, @OmitIfNull @Nullable String oldPath) {}
+  public record FileChange(
+      ChangeKind change, String path, @JsonInclude(NON_NULL) @Nullable String oldPath) {}
 
   /// What is compared of a file.
   ///

@@ -1,11 +1,11 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
 import io.lumeo.block.StorageException.Refused;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.BackupCatalog;

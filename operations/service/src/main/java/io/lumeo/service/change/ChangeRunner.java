@@ -1,9 +1,9 @@
 package io.lumeo.service.change;
 
-import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.agent.change.ChangeRequest;
-import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AdmissionCheck;
+import io.lumeo.changes.ChangeRequest;
+import io.lumeo.changes.ChangeResult;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;

@@ -72,6 +72,11 @@ public record EffectAuthorizer(ServiceContext context) {
             "change the volumes of policy '%s', which runs hook commands or sends snapshots elsewhere"
                 .formatted(policy.id()));
       }
+      if (old.stream()
+          .flatMap(one -> one.backups().stream())
+          .anyMatch(one -> policy.backups().stream().noneMatch(now -> now.id().equals(one.id())))) {
+        requireAdministrator("stop the backups of policy '%s'".formatted(policy.id()));
+      }
       for (var backups : policy.backups()) {
         // Also if the repository has none of them now: they may be on another rotated disk.
         if (old.stream()

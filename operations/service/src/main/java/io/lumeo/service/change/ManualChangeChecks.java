@@ -1,8 +1,8 @@
 package io.lumeo.service.change;
 
-import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.monitoring.OverProvisioningGuard;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AdmissionCheck;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystem;

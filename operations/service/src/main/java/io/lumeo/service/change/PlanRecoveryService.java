@@ -1,7 +1,7 @@
 package io.lumeo.service.change;
 
-import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeResult;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeSetResult;

@@ -9,7 +9,13 @@ import io.lumeo.pools.PoolHandoverRequest;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.ForwardingDataAccess;
+import io.lumeo.storage.ForwardingPlanRecovery;
+import io.lumeo.storage.ForwardingScrubAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.PlanRecovery;
+import io.lumeo.storage.ScrubAccess;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotInspectionReport;
@@ -158,44 +164,13 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageException {
-    return forward(target -> {
-      var channel = target.data().open(volume, parts, writable);
-      return target.equals(local) ? new ResumingChannel(channel, volume, parts, writable) : channel;
-    });
+  public VolumeDataAccess data() {
+    return new ResumingDataAccess();
   }
 
-  /// Visits each mapping once, also if a server takes over.
   @Override
-  public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
-      throws StorageException {
-    var next = new AtomicLong(range.offset());
-    forward(target -> {
-      if (next.get() < range.end()) {
-        target
-            .scrub()
-            .mappings(
-                volume,
-                new VolumeRange(next.get(), range.end() - next.get()),
-                mapping -> {
-                  visitor.accept(mapping);
-                  next.set(mapping.end());
-                });
-      }
-      return true;
-    });
-  }
-
-  /// Inspects a snapshot. It is not repeated if a server takes over, because it runs the user's
-  /// commands.
-  @Override
-  public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
-    var server = findServer();
-    return server.isPresent()
-        ? server.get().inspect(request, progress)
-        : local.inspect(request, progress);
+  public ScrubAccess scrub() {
+    return new ResumingScrubAccess();
   }
 
   private Optional<RemotePoolStorageSystem> findServer() throws StorageException {
@@ -248,15 +223,20 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageException {
-    return change(target -> target.recovery().resume(unfinished, progress));
-  }
+  public PlanRecovery recovery() {
+    return new ForwardingPlanRecovery(this::forward) {
+      @Override
+      public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+          throws StorageException {
+        return change(target -> target.recovery().resume(unfinished, progress));
+      }
 
-  @Override
-  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageException {
-    return change(target -> target.recovery().undo(unfinished, progress));
+      @Override
+      public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+          throws StorageException {
+        return change(target -> target.recovery().undo(unfinished, progress));
+      }
+    };
   }
 
   /// The caller may rely on the server to audit the change, so there is no fallback to the files.
@@ -319,10 +299,67 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
             .isEmpty()) {
           throw busy; // the server's clients may have changed it
         }
-        current = server.open(volume, parts, writable);
+        current = server.data().open(volume, parts, writable);
         failed.close();
       }
       return current;
+    }
+  }
+
+  /// Continues a transfer through a server that takes the pool.
+  private final class ResumingDataAccess extends ForwardingDataAccess {
+    ResumingDataAccess() {
+      super(DirectoryPoolStorageSystem.this::forward);
+    }
+
+    @Override
+    public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+        throws StorageException {
+      return forward(target -> {
+        var channel = target.data().open(volume, parts, writable);
+        return target.equals(local)
+            ? new ResumingChannel(channel, volume, parts, writable)
+            : channel;
+      });
+    }
+
+    /// Inspects a snapshot. It is not repeated if a server takes over, because it runs the user's
+    /// commands.
+    @Override
+    public SnapshotInspectionReport inspect(
+        SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
+      var server = findServer();
+      return server.isPresent()
+          ? server.get().data().inspect(request, progress)
+          : local.data().inspect(request, progress);
+    }
+  }
+
+  /// Continues a scan of mappings through a server that takes the pool.
+  private final class ResumingScrubAccess extends ForwardingScrubAccess {
+    ResumingScrubAccess() {
+      super(DirectoryPoolStorageSystem.this::forward);
+    }
+
+    /// Visits each mapping once, also if a server takes over.
+    @Override
+    public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+        throws StorageException {
+      var next = new AtomicLong(range.offset());
+      forward(target -> {
+        if (next.get() < range.end()) {
+          target
+              .scrub()
+              .mappings(
+                  volume,
+                  new VolumeRange(next.get(), range.end() - next.get()),
+                  mapping -> {
+                    visitor.accept(mapping);
+                    next.set(mapping.end());
+                  });
+        }
+        return true;
+      });
     }
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.BoundedCall;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -19,9 +20,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -186,14 +184,14 @@ public final class PoolLocationRecord {
   }
 
   private <T> Optional<T> attempt(Callable<T> access) {
-    var task = new FutureTask<>(access);
-    Thread.ofPlatform().daemon().name("lumeo-pool-location").start(task);
-    try {
-      return Optional.of(task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.log(Level.INFO, "cannot use the record of the file system of " + directory, e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
+    var failure = "cannot use the record of the file system of " + directory;
+    switch (BoundedCall.start("lumeo-pool-location", access).await(TIMEOUT)) {
+      case BoundedCall.Returned<T> returned -> {
+        return Optional.of(returned.value());
+      }
+      case BoundedCall.Threw<T>(var cause) -> LOG.log(Level.INFO, failure, cause);
+      case BoundedCall.Overdue<T> _ -> LOG.log(Level.INFO, failure, new TimeoutException());
+      case BoundedCall.Interrupted<T> _ -> {}
     }
     return Optional.empty();
   }

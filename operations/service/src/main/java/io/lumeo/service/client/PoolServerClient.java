@@ -1,6 +1,5 @@
 package io.lumeo.service.client;
 
-import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.InvalidJsonException;
@@ -20,7 +19,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -73,11 +71,12 @@ public final class PoolServerClient {
 
   /// The client of a directory's server, if one is [running][RunningServerInfo#find].
   ///
+  /// @throws StorageException.Unsupported if the server runs another version
   /// @throws IOException if the server does not respond or its token cannot be read
   public static Optional<PoolServerClient> find(Path directory) throws IOException {
     var server = RunningServerInfo.find(directory);
     if (server.isPresent()) {
-      server.get().requireSupported(directory);
+      server.get().requireSameVersion(directory);
     }
     return server.isEmpty()
         ? Optional.empty()
@@ -162,7 +161,7 @@ public final class PoolServerClient {
   ///
   /// @throws StorageException.Denied if the socket that the server names is another user's: the
   ///   caller may be able to open volumes there that the pool's owner cannot
-  public BlockDevice open(String name) throws IOException {
+  public NbdClient open(String name) throws IOException {
     var address =
         server
             .nbd()
@@ -170,7 +169,7 @@ public final class PoolServerClient {
                 new StorageException.Unsupported(
                     "cannot read '%s' because the server has NBD disabled; start it with --nbd unix"
                         .formatted(name)));
-    var client = connect(address, name);
+    var client = NbdClient.connect(address, PoolHandle.COMMAND_EXPORT_PREFIX + name);
     try {
       var user = client.serverUser().orElse(owner);
       if (!user.equals(owner)) {
@@ -184,18 +183,6 @@ public final class PoolServerClient {
       client.close();
       throw e;
     }
-  }
-
-  private static NbdClient connect(SocketAddress address, String name) throws IOException {
-    try {
-      return NbdClient.connect(address, PoolHandle.COMMAND_EXPORT_PREFIX + name);
-    } catch (StorageException.NotFound _) {
-      return NbdClient.connect(address, name); // a server up to 0.4.0 does not know the prefix
-    }
-  }
-
-  boolean runsPreviousRelease() {
-    return server.version().startsWith("0.3.");
   }
 
   // --- requests

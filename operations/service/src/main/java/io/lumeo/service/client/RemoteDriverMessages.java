@@ -1,6 +1,8 @@
 package io.lumeo.service.client;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -23,7 +25,7 @@ public final class RemoteDriverMessages {
   /// @param sets disjoint sets of snapshot UUIDs, by any key, to measure instead of `volumes`; or
   ///   null
   public record UsageRequest(
-      List<String> volumes, @OmitIfNull @Nullable Map<String, List<String>> sets) {}
+      List<String> volumes, @JsonInclude(NON_NULL) @Nullable Map<String, List<String>> sets) {}
 
   /// The computed exclusive space.
   ///
@@ -32,7 +34,8 @@ public final class RemoteDriverMessages {
   /// @param freedBytes the bytes that deleting each requested set would free, by its key; omits
   ///   sets that cannot be measured. Null if none was requested
   public record UsageView(
-      Map<String, Long> exclusiveBytes, @OmitIfNull @Nullable Map<String, Long> freedBytes) {}
+      Map<String, Long> exclusiveBytes,
+      @JsonInclude(NON_NULL) @Nullable Map<String, Long> freedBytes) {}
 
   /// The interrupted plans of a system.
   public record UnfinishedPlans(List<UnfinishedPlan> unfinished) {}
@@ -44,6 +47,12 @@ public final class RemoteDriverMessages {
 
   /// The result of [io.lumeo.storage.VolumeDataAccess#unmodifiedExtents].
   public record UnmodifiedExtents(List<VolumeRange> extents) {}
+
+  /// The arguments of [io.lumeo.storage.VolumeDataAccess#recordedDigest].
+  public record RecordedDigestRequest(List<VolumeRange> ranges) {}
+
+  /// The result of [io.lumeo.storage.VolumeDataAccess#recordedDigest].
+  public record RecordedDigest(@Nullable String digest) {}
 
   /// The first mappings of a range, in ascending order.
   ///

@@ -2,6 +2,7 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.BuildVersion;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -167,13 +168,14 @@ public record RunningServerInfo(
     }
   }
 
-  /// Commands work with a server of the previous release, but not with an older one.
-  void requireSupported(Path directory) throws StorageException {
-    if (version.startsWith("0.1.") || version.startsWith("0.2.")) {
+  /// Inventories and changes are exchanged in a form that only one version understands.
+  void requireSameVersion(Path directory) throws StorageException {
+    var own = BuildVersion.current();
+    if (!version.equals(own)) {
       throw new StorageException.Unsupported(
-          ("the server for %s (process %d) runs Lumeo %s, and a live upgrade needs 0.3.0; unmount"
-                  + " its volumes with that release, stop it, and start it with this one")
-              .formatted(directory, pid, HumanFormat.sanitize(version)));
+          ("the server for %s (process %d) runs Lumeo %s, but this program is Lumeo %s; restart"
+                  + " the server, so that both run the same version")
+              .formatted(directory, pid, HumanFormat.sanitize(version), own));
     }
   }
 

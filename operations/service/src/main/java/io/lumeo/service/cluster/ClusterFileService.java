@@ -7,11 +7,14 @@ import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.fuse.FuseMount;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.s3.BucketManager;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.StopSignal;
 import io.lumeo.storage.health.HealthStatus;
@@ -70,6 +73,7 @@ public record ClusterFileService(SelectedCluster cluster) {
         files -> {
           var path = FileNameResolver.target(files, source, target);
           var precondition = new FileChangePlanner(files, cluster).confirmReplace(path);
+          warnIfHiddenFromS3(files, path);
           try (var bar = cluster.context().progress(ProgressActivity.STEPS);
               var transfer = new FileTransfer(files, bar, stop())) {
             return resumable
@@ -89,12 +93,28 @@ public record ClusterFileService(SelectedCluster cluster) {
     return withFiles(
         "upload " + source,
         files -> {
+          var directory = FileNameResolver.targetDirectory(source, target);
+          warnIfHiddenFromS3(files, directory);
           try (var bar = cluster.context().progress(ProgressActivity.STEPS);
               var transfer = new FileTransfer(files, ProgressMonitor.none(), stop())) {
             return new DirectoryUpload(files, transfer, cluster.context(), bar, metadata, resumable)
-                .run(source, FileNameResolver.targetDirectory(source, target));
+                .run(source, directory);
           }
         });
+  }
+
+  /// Warns of a new top-level directory that is no bucket. It serves the commands and the mount.
+  private void warnIfHiddenFromS3(VersionedFileStore files, String path) throws IOException {
+    var top = path.substring(0, Math.max(0, path.indexOf('/')));
+    if (!top.isEmpty()
+        && !BucketManager.isValidName(top)
+        && FileNameResolver.directory(files, "/" + top, FileListingQuery.Scope.CURRENT).isEmpty()) {
+      cluster
+          .context()
+          .warn(
+              "S3 clients will not see the new directory '%s': %s"
+                  .formatted(HumanFormat.sanitize(top), BucketManager.NAME_RULE));
+    }
   }
 
   /// Fetches a file into a local file or directory. Overwriting needs confirmation.

@@ -78,6 +78,9 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
       var _ = files.delete(file.path(), new FilePrecondition.HasEtag(file.etag()));
       var suffix =
           keep.isZero() ? " permanently" : "; trash retention: " + FileInfoFormatter.time(keep);
+      if (keep.isPositive() && !keep.equals(DirectoryStorageRule.FOREVER)) {
+        suffix += ", until " + HumanFormat.localTime(cluster.context().now().plus(keep));
+      }
       return new FileChangeResult("deleted " + FileInfoFormatter.of(file) + suffix, file);
     };
   }

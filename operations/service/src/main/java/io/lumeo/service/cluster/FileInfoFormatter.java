@@ -39,7 +39,7 @@ public final class FileInfoFormatter {
   }
 
   public static String time(Duration keep) {
-    return keep.equals(DirectoryStorageRule.FOREVER) ? "forever" : UnitFormat.format(keep);
+    return keep.equals(DirectoryStorageRule.FOREVER) ? "forever" : UnitFormat.formatRetention(keep);
   }
 
   public static String count(long count, String noun) {

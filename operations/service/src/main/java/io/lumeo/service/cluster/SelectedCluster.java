@@ -1,8 +1,8 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.problem.Remedy;

@@ -4,6 +4,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.validation.ClassicSnapshotCost;
 import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.GrowthSettings;
@@ -13,6 +14,7 @@ import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +44,27 @@ public record ConfigurationChecker(ServiceContext context) {
                     it -> it.isPermanent() && known.stream().noneMatch(it::isCoveredBy)));
     found.getOrDefault(false, List.of()).forEach(it -> context.warn(it.message()));
     reject(found.getOrDefault(true, List.of()));
+    configuration.policies().forEach(this::warnOfMinutes);
+    warnOfMinutes("the trash", Stream.of(configuration.trash().thin()));
     return costs(configuration.policies().stream(), inventories);
+  }
+
+  private void warnOfMinutes(PolicySettings policy) {
+    warnOfMinutes(
+        "policy '%s'".formatted(policy.id()),
+        Stream.concat(
+            Stream.ofNullable(policy.retention().within()),
+            Stream.ofNullable(policy.retention().deletedVolumes())));
+  }
+
+  /// A file may say `6m`, which commands refuse as ambiguous.
+  private void warnOfMinutes(String owner, Stream<Duration> retentions) {
+    retentions
+        .filter(age -> age.isPositive() && age.toHours() == 0)
+        .forEach(age ->
+            context.warn(
+                "%s has a retention of only %s; months are written as 6mo"
+                    .formatted(owner, UnitFormat.formatRetention(age))));
   }
 
   /// Checks an edit. What did not work before it is tolerated, so that problems can be fixed one at

@@ -1,6 +1,7 @@
 package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ChannelSecretFiles;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.ConfigurationDiff;
 import io.lumeo.configuration.ConfigurationHistory;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Reads, validates, replaces and rolls back the configuration. Differences have secrets masked.
@@ -105,7 +107,8 @@ public record ConfigurationService(ServiceContext context) {
     var store = store();
     return withHistory(history -> {
       var sources = sources(history, number);
-      validate(store, sources);
+      // Such files are never rewritten, so an old channel can send only its own secret again.
+      validate(store, sources, new ChannelSecretFiles(context.configuration().state())::contains);
       if (context.dryRun()) {
         return sources.equals(sources(history, latest(history)))
             ? Optional.of(history.versions().getFirst())
@@ -120,9 +123,16 @@ public record ConfigurationService(ServiceContext context) {
 
   private void validate(ConfigurationStore store, List<ConfigSourceFile> sources)
       throws IOException {
+    validate(store, sources, _ -> false);
+  }
+
+  /// @param isHarmless tests the secret files of channels
+  private void validate(
+      ConfigurationStore store, List<ConfigSourceFile> sources, Predicate<String> isHarmless)
+      throws IOException {
     var after = store.parse(sources);
     if (!context.requester().hasHostAccess()) {
-      var added = HostAccessSettings.added(store.sources(), sources);
+      var added = HostAccessSettings.added(store.sources(), sources, isHarmless);
       if (!added.isEmpty()) {
         context.requireHostAccess("change '%s'".formatted(String.join("', '", added)));
       }

@@ -2,6 +2,7 @@ package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.text.EditedText;
 import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
@@ -312,7 +313,7 @@ public final class PoolConfigFiles {
                     ? new ConfigSourceFile(it.file(), moved.apply(it.text()))
                     : it)
             .toList());
-    var text = moved.apply(Files.readString(path.resolve(FILE)));
+    var text = moved.apply(EditedText.read(path.resolve(FILE)));
     var permissions = PosixFilePermissions.toString(directory.check(FILE).permissions());
     directory.write(FILE, text.getBytes(StandardCharsets.UTF_8), permissions);
     return true;

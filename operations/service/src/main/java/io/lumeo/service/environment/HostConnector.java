@@ -1,11 +1,13 @@
 package io.lumeo.service.environment;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
+import io.lumeo.common.ProgramRequirement;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.helper.RootHelperClient;
 import io.lumeo.host.Attachment;
 import io.lumeo.host.AttachmentController;
@@ -61,6 +63,11 @@ public interface HostConnector {
     return List.of();
   }
 
+  /// The problems of the programs with which this host attaches volumes.
+  default List<Problem> programProblems() throws IOException {
+    return List.of();
+  }
+
   /// The production implementation.
   ///
   /// @param runtimeDirectory the directory for SSH control sockets
@@ -103,6 +110,18 @@ public interface HostConnector {
               .ifPresent(problems::add);
         }
         return problems;
+      }
+
+      @Override
+      public List<Problem> programProblems() throws IOException {
+        var qemu = ProgramRequirement.QEMU;
+        var tools = new ExternalToolRunner();
+        return tools.canRun(qemu.program())
+            ? qemu
+                .problem(tools.run("qemu", List.of(qemu.program(), "--version")).output())
+                .stream()
+                .toList()
+            : List.of();
       }
 
       @Override

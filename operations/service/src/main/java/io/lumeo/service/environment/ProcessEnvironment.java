@@ -1,9 +1,9 @@
 package io.lumeo.service.environment;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.process.TimeSource;
+import io.lumeo.changes.ChangeAuthor;
 import io.lumeo.commands.SshCommandRunner;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.SecretReader;

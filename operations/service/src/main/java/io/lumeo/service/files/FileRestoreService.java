@@ -1,8 +1,8 @@
 package io.lumeo.service.files;
 
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.AuditIntent;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.UntrustedFileCopy;

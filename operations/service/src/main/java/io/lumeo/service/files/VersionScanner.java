@@ -37,6 +37,9 @@ final class VersionScanner {
   /// The first snapshot of each thread is mounted whatever its delta.
   private static final int MIN_STATES_PER_THREAD = 8;
 
+  /// Once this many snapshots in a row had to be mounted, only one in as many has its delta read.
+  private static final int DELTA_INTERVAL = 6;
+
   private static final Duration POLL = Duration.ofMillis(100);
 
   private final ImageMounter mounter;
@@ -118,13 +121,17 @@ final class VersionScanner {
 
   private List<Answer> scanInOrder(List<List<VersionSource>> states) {
     var answers = new ArrayList<Answer>();
+    int mountsInARow = 0;
     for (var state : states) {
       for (var source : state) {
         if (stopped.get()) {
           return answers;
         }
         try {
-          answers.add(answer(source, answers.isEmpty() ? null : answers.getLast()));
+          boolean triesDelta = mountsInARow < DELTA_INTERVAL || mountsInARow % DELTA_INTERVAL == 0;
+          var answer = answer(source, answers.isEmpty() || !triesDelta ? null : answers.getLast());
+          mountsInARow = answer.mountedAs.equals(source) ? mountsInARow + 1 : 0;
+          answers.add(answer);
           break;
         } catch (IOException e) {
           firstFailure.compareAndSet(null, e);

@@ -98,10 +98,6 @@ public record InventoryService(ServiceContext context) {
           var pool = PoolService.find(names, address.path(), _ -> true);
           var row = PoolRow.of(names, pool, target.usageLevel(pool));
           var all = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(row));
-          if (pool.dataCapacityIfDifferent() == null) {
-            all.remove("usableSizeBytes");
-            all.remove("usableFreeBytes");
-          }
           target.reader().monitoring().details(pool.uuid()).forEach(all::putIfAbsent);
           return isForPeople ? SpaceFieldFormatter.ofPool(all, pool, row) : all;
         });

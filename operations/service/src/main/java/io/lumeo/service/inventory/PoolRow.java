@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param state the health reported by the system
 /// @param status the health, or `warning` or `critical` if usage is worse
 /// @param provisionedBytes the total size of its volumes, without snapshots
-/// @param usableSizeBytes in bytes of client data, like `usableFreeBytes`; null unless the other
-///   sizes are raw, or the disk under the pool or auto-extend changes its capacity
+/// @param dataSizeBytes as its system reports it, like `dataUsedBytes`; raw in a cluster
 /// @param volumeCount excludes the trash, like `snapshotCount`
 /// @param overProvisioning the total size of its volumes and snapshots divided by `dataSizeBytes`
 
@@ -26,11 +25,8 @@ public record PoolRow(
     String kind,
     HealthStatus.State state,
     String status,
-    @Nullable Long usableSizeBytes,
-    @Nullable Long usableFreeBytes,
     long dataSizeBytes,
     long dataUsedBytes,
-    long dataFreeBytes,
     @Nullable Long metadataSizeBytes,
     @Nullable Long metadataUsedBytes,
     long volumeCount,
@@ -51,7 +47,6 @@ public record PoolRow(
   static PoolRow of(VolumeNameResolver names, Pool pool, @Nullable String usageLevel) {
     var contents = names.inventory().contents(pool);
     var data = pool.data();
-    var usable = pool.dataCapacityIfDifferent();
     var metadata = pool.metadata();
     return new PoolRow(
         pool.name(),
@@ -59,11 +54,8 @@ public record PoolRow(
         pool.traits().label(),
         pool.health().state(),
         Objects.requireNonNullElse(usageLevel, JsonRecordMapper.enumName(pool.health().state())),
-        usable == null ? null : usable.sizeBytes(),
-        usable == null ? null : usable.freeBytes(),
         data.sizeBytes(),
         data.usedBytes(),
-        pool.dataFreeBytes(),
         metadata == null ? null : metadata.sizeBytes(),
         metadata == null ? null : metadata.usedBytes(),
         contents.volumeCount(),

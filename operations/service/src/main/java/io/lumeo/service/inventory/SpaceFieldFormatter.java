@@ -9,17 +9,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Rewrites the fields of `show` for people: each size appears once, under its term in the
-/// glossary. The JSON output also keeps the fields of earlier releases.
+/// glossary. The JSON output also has the system's own figures.
 final class SpaceFieldFormatter {
   private static final Set<String> REPLACED_IN_POOL =
       Set.of(
           "space",
           "provisionedBytes",
-          "usableSizeBytes",
-          "usableFreeBytes",
           "dataSizeBytes",
           "dataUsedBytes",
-          "dataFreeBytes",
           "virtualSizeBytes",
           "overProvisioning",
           "overProvisioningWithoutSnapshots",
@@ -31,8 +28,7 @@ final class SpaceFieldFormatter {
           "onDiskBytes",
           "reserveBytes");
 
-  private static final Set<String> REPLACED_IN_VOLUME =
-      Set.of("space", "mappedBytes", "exclusiveBytes", "sharedBytes", "snapshotsBytes");
+  private static final Set<String> REPLACED_IN_VOLUME = Set.of("space", "sharedBytes");
 
   private SpaceFieldFormatter() {}
 

@@ -1,7 +1,9 @@
 package io.lumeo.service.inventory;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.problem.Remedy;
@@ -35,7 +37,7 @@ public record VolumeExport(
     boolean readOnly,
     String qemu,
     String libvirt,
-    @OmitIfNull @Nullable String secret) {
+    @JsonInclude(NON_NULL) @Nullable String secret) {
   private static final String SOCKET = "socket=";
 
   /// How long a guest's requests wait for a server to return, instead of failing. QEMU has no value

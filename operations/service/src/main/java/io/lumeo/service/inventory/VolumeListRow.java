@@ -1,10 +1,12 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.common.json.JsonFields;
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.VolumeSpace;
-import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertySchemas.VolumePropertyValues;
 import io.lumeo.storage.property.PropertyValues;
 import java.time.Instant;
 import java.util.List;
@@ -14,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param kind `volume`, `clone` or `snapshot`; for a copy also `incomplete` or `diverged`
 /// @param address the address that commands accept
-/// @param mappedBytes mapped data, shared or not; null if unknown
-/// @param exclusiveBytes the space that deleting it would free, in a cluster raw like
-///   `snapshotsBytes`; null if never computed
 /// @param countedAt when the exclusive space was computed
 /// @param origin the name of its origin
 /// @param properties those that differ from their defaults
@@ -24,8 +23,6 @@ import org.jspecify.annotations.Nullable;
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param until when it expires from the trash; null if it is not trashed
 /// @param mountProblem why the mount is waiting or has failed, or null
-/// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
-///   the trash; null for a snapshot, or if unknown
 /// @param isDamaged whether some of its data is known to be wrong or unreadable, or it was salvaged
 /// @param holders descriptions of its mounts, guests and nodes; null if it has none
 public record VolumeListRow(
@@ -33,13 +30,11 @@ public record VolumeListRow(
     String kind,
     String address,
     long sizeBytes,
-    @Nullable Long mappedBytes,
-    @Nullable Long exclusiveBytes,
     @Nullable Instant countedAt,
     @Nullable String origin,
     @Nullable Instant createdAt,
     List<String> tags,
-    @JsonFields(PropertyForms.Listed.class) PropertyValues properties,
+    @JsonSchema(VolumePropertyValues.class) PropertyValues properties,
     @Nullable String externalOrigin,
     @Nullable String export,
     @Nullable Instant backedUpAt,
@@ -51,7 +46,6 @@ public record VolumeListRow(
     @Nullable String mountProblem,
     @Nullable Long fileSystemSizeBytes,
     @Nullable Long fileSystemUsedBytes,
-    @Nullable Long snapshotsBytes,
     VolumeSpace space,
     boolean isDamaged,
-    @OmitIfNull @Nullable List<String> holders) {}
+    @JsonInclude(NON_NULL) @Nullable List<String> holders) {}

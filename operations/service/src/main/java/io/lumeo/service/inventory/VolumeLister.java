@@ -265,8 +265,11 @@ public final class VolumeLister {
     return rows;
   }
 
-  /// The figures of a thin volume do not show that its pool accepts no more data.
+  /// The figures of a thin volume do not show that it or its pool accepts no more data.
   private void warnOfUnwritablePools(VolumeNameResolver names, List<Volume> listed) {
+    listed.stream()
+        .filter(Volume::isAtQuota)
+        .forEach(one -> context.warn(names.address(one) + ": " + one.health().reason()));
     for (var pool : names.inventory().pools()) {
       var problem = unwritableReason(pool);
       if (problem != null && listed.stream().anyMatch(one -> one.dataPool().equals(pool.uuid()))) {
@@ -350,12 +353,7 @@ public final class VolumeLister {
       fields.remove("isDamaged");
       fields.replace("properties", row.properties().toString());
     }
-    var mapped = row.mappedBytes();
-    var exclusive = row.exclusiveBytes();
-    var details = target.reader().monitoring().details(volume.uuid());
-    Long shared = mapped == null || exclusive == null ? null : Math.max(0, mapped - exclusive);
-    fields.put("sharedBytes", details.getOrDefault("sharedBytes", shared));
-    details.forEach(fields::putIfAbsent);
+    target.reader().monitoring().details(volume.uuid()).forEach(fields::putIfAbsent);
     return isForPeople ? SpaceFieldFormatter.ofVolume(fields, row.space()) : fields;
   }
 
@@ -488,7 +486,6 @@ public final class VolumeLister {
       String address,
       @Nullable String origin,
       @Nullable Count count) {
-    var data = volume.data();
     var fileSystem = volume.fileSystem();
     var usage = fileSystem == null ? null : fileSystem.usage();
     return new VolumeListRow(
@@ -496,8 +493,6 @@ public final class VolumeLister {
         kind(volume, origin != null),
         address,
         volume.sizeBytes(),
-        data == null ? null : data.usedBytes(),
-        count == null ? null : count.exclusiveBytes(),
         count == null ? null : count.countedAt(),
         origin,
         volume.createdAt(),
@@ -514,7 +509,6 @@ public final class VolumeLister {
         fileSystem == null ? null : fileSystem.problem(),
         usage == null ? null : usage.sizeBytes(),
         usage == null ? null : usage.usedBytes(),
-        count == null ? null : count.snapshotsBytes(),
         ExclusiveSizeCache.spaceOf(inventory, volume, count),
         VolumeDamage.isDamaged(volume),
         volume.holders().isEmpty()

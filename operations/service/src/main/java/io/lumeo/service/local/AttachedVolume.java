@@ -5,6 +5,7 @@ import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
+import io.lumeo.lvm.DeviceFileSystemInspector;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LoopDeviceManager;
 import java.nio.file.Path;
@@ -69,12 +70,20 @@ final class AttachedVolume implements AutoCloseable {
     return device;
   }
 
-  /// Retries `losetup` until the file appears.
+  /// Waits for the file, and makes it a device. A physical volume or a member of a RAID stays a
+  /// file: udev would activate a guest's volume group on the host.
   private String awaitDevice(@Nullable Integer sectorBytes) throws StorageException {
-    var attach = LoopDeviceManager.attach(disk(directory), sectorBytes);
+    var file = disk(directory);
+    var attach = LoopDeviceManager.attach(file, sectorBytes);
     long end = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
-      var result = host.run(attach);
+      var result = host.run(HostCommand.of("test", "-f", file));
+      if (result.succeeded()) {
+        if (DeviceFileSystemInspector.isMemberDevice(host, file)) {
+          return file;
+        }
+        result = host.run(attach);
+      }
       if (result.succeeded()) {
         return result.stdout().strip();
       }

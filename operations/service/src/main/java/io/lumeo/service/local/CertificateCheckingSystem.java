@@ -4,9 +4,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.certificates.NbdServerDirectory;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.ForwardingMonitoring;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.SystemMonitoring;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -27,24 +29,29 @@ final class CertificateCheckingSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageException {
-    var result = super.diagnose(advisors);
-    var problems = new ArrayList<>(result.problems());
-    try {
-      certificates
-          .externalCertificateExpiry()
-          .flatMap(expires ->
-              NbdCertificateCheck.ofServer(SUBJECT, expires, result.inventory().takenAt()))
-          .ifPresent(problems::add);
-    } catch (IOException e) {
-      problems.add(
-          Problem.of(
-                  ProblemCode.NBD_CERTIFICATE_EXPIRING,
-                  "",
-                  "cannot check the NBD certificate: " + e.getMessage())
-              .withSubject(SUBJECT, ""));
-    }
-    return new HealthCheckResult(result.inventory(), problems, result.exemptions());
+  public SystemMonitoring monitoring() {
+    return new ForwardingMonitoring(system) {
+      @Override
+      public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+          throws StorageException {
+        var result = super.diagnose(advisors);
+        var problems = new ArrayList<>(result.problems());
+        try {
+          certificates
+              .externalCertificateExpiry()
+              .flatMap(expires ->
+                  NbdCertificateCheck.ofServer(SUBJECT, expires, result.inventory().takenAt()))
+              .ifPresent(problems::add);
+        } catch (IOException e) {
+          problems.add(
+              Problem.of(
+                      ProblemCode.NBD_CERTIFICATE_EXPIRING,
+                      "",
+                      "cannot check the NBD certificate: " + e.getMessage())
+                  .withSubject(SUBJECT, ""));
+        }
+        return new HealthCheckResult(result.inventory(), problems, result.exemptions());
+      }
+    };
   }
 }

@@ -72,7 +72,8 @@ public record ConfigurationLocator(ProcessEnvironment environment, StorageSystem
             ? ConfigurationFile.readIfPresent(named, environment)
             : Optional.<Configuration>empty();
     var hosts = defaults.map(Configuration::hosts).orElse(List.of());
-    return system.equals("local") || hosts.contains(HostResolver.settings(system, hosts))
+    boolean isLvm = system.equals("local") && environment.connections().hasLocalLvm();
+    return isLvm || hosts.contains(HostResolver.settings(system, hosts))
         ? ConfigurationFile.of(named, environment).path()
         : named;
   }

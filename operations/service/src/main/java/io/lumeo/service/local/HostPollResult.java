@@ -2,8 +2,8 @@ package io.lumeo.service.local;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.UserInteraction;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package io.lumeo.service.local;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.BlockDeviceMapping;
 import io.lumeo.agent.InstallationId;
-import io.lumeo.agent.InstrumentedCommandRunner;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.InstrumentedCommandRunner;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.configuration.Configuration;
@@ -159,6 +159,11 @@ public final class HostResolver {
     return environment.connections().discoveredSystems().stream()
         .filter(host -> host.name().equals(name))
         .findFirst();
+  }
+
+  /// Whether the system is this host's LVM.
+  static boolean isLocalLvm(HostSettings host) {
+    return host.location() instanceof LocalLvm;
   }
 
   /// The default system on a host without LVM, a pool or a configuration.

@@ -2,13 +2,13 @@ package io.lumeo.service.local;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeAuthor;
+import io.lumeo.changes.ChangeService;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;

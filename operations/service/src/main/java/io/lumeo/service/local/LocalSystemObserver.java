@@ -51,6 +51,11 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
   }
 
   @Override
+  public List<Problem> programProblems() throws IOException {
+    return context.environment().connections().programProblems();
+  }
+
+  @Override
   public List<Problem> attachmentProblems(String system) throws IOException {
     var directory = system.isEmpty() ? selector().directory() : StorageAddress.directoryOf(system);
     boolean isThisHost = system.isEmpty() ? !selector().selectsSystem() : system.equals("local");

@@ -3,7 +3,9 @@ package io.lumeo.service.local;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.host.AttachmentAwareStorageSystem;
+import io.lumeo.storage.ForwardingPlanRecovery;
 import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.PlanRecovery;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -26,15 +28,20 @@ public final class ServerRequiredSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageException {
-    return served().recovery().resume(unfinished, progress);
-  }
+  public PlanRecovery recovery() {
+    return new ForwardingPlanRecovery(system) {
+      @Override
+      public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+          throws StorageException {
+        return served().recovery().resume(unfinished, progress);
+      }
 
-  @Override
-  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
-      throws StorageException {
-    return served().recovery().undo(unfinished, progress);
+      @Override
+      public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+          throws StorageException {
+        return served().recovery().undo(unfinished, progress);
+      }
+    };
   }
 
   private StorageSystem served() throws StorageException {

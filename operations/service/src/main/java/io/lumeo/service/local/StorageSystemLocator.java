@@ -30,8 +30,10 @@ import java.util.stream.Stream;
 /// It opens no state database and contacts no system.
 ///
 /// A SYSTEM with a slash is a pool or cluster directory. Any other is resolved in this order: the
-/// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; `local` for this host's LVM; the
-/// configuration in the default directory; systems discovered on this host; an SSH destination.
+/// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; `local` for this host's LVM, or without
+/// LVM for the default directory's pool, as in REST; the configuration in the default directory;
+/// systems discovered on this host; an SSH destination. [LocalAddressService] also considers the
+/// path of an address with `local`.
 public record StorageSystemLocator(ProcessEnvironment environment, StorageSystemSelector options) {
   private static final String LOCAL = "local";
 
@@ -54,6 +56,11 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
 
     var directory = StorageAddress.directoryOf(system);
     return directory.isPresent() ? inDirectory(system, directory.get()) : host(system, system);
+  }
+
+  /// This host, whether or not it has LVM.
+  public ResolvedStorageSystem thisHost() throws IOException {
+    return located(LOCAL, local(defaultConfiguration()));
   }
 
   /// All distinct systems, the default first: this directory's pool, the configured systems, this
@@ -130,16 +137,29 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     return here.isEmpty() ? List.of(defaults) : here;
   }
 
+  /// The default directory, if it has a pool and `local` names this host's LVM instead.
+  Optional<Path> poolBesideLocal() throws IOException {
+    var pool = defaultDirectory().filter(StorageDirectories::containsPool);
+    return pool.isPresent()
+            && environment.connections().hasLocalLvm()
+            && HostResolver.isLocalLvm(local(defaultConfiguration()).settings())
+        ? pool
+        : Optional.empty();
+  }
+
   private static boolean haveSameKind(HostSettings one, HostSettings other) {
     return one.location().kind().equals(other.location().kind());
   }
 
-  /// The prefixes to suggest for an unqualified name.
+  /// The prefixes to suggest for an unqualified name. For `local`, it is the pool that REST calls
+  /// so.
   private List<String> otherPrefixes(String prefix) {
-    if (!prefix.isEmpty()) {
-      return List.of();
-    }
     try {
+      if (prefix.equals(LOCAL) && environment.connections().hasLocalLvm()) {
+        return defaultDirectory().map(StorageAddress::systemOf).stream().toList();
+      } else if (!prefix.isEmpty()) {
+        return List.of();
+      }
       return all(_ -> {}).stream()
           .map(ResolvedStorageSystem::prefix)
           .filter(it -> !it.isEmpty())
@@ -200,7 +220,10 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
   private ResolvedStorageSystem host(String prefix, String name) throws IOException {
     var defaults = defaultConfiguration();
     if (name.equals(LOCAL)) {
-      return located(prefix, local(defaults));
+      boolean isMissing =
+          !environment.connections().hasLocalLvm() && findByName(LOCAL, defaults).isEmpty();
+      var pool = isMissing ? defaultDirectory() : Optional.<Path>empty();
+      return pool.isPresent() ? inDirectory(prefix, pool.get()) : located(prefix, local(defaults));
     }
     var host = findByName(name, defaults);
     if (host.isEmpty()) {

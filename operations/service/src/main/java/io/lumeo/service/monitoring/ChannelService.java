@@ -10,11 +10,12 @@ import io.lumeo.alerts.channel.SmtpChannel;
 import io.lumeo.alerts.channel.WebhookChannel;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.ChannelSecretFiles;
 import io.lumeo.configuration.ConfigListEditor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.plan.StateFileWriter;
@@ -26,7 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Lists, adds and removes notification channels. An edit is activated immediately.
+/// Lists, tests and edits notification channels. An edit is activated immediately.
 ///
 /// Configuration files are often world-readable, so secrets go to private files in the state
 /// directory. These outlast their channel, for a rollback of the configuration.
@@ -83,24 +84,68 @@ public record ChannelService(ServiceContext context) {
   /// @throws IOException if the channel is invalid or exists, or the configuration cannot be
   ///   updated
   public ChannelView add(ChannelSpec spec, String reason) throws IOException {
+    return save(spec, false, reason);
+  }
+
+  /// Tests new settings of a channel, and replaces all of its present ones. Its routes stay.
+  ///
+  /// @throws IOException as [#add], or if the channel does not exist
+  public ChannelView replace(ChannelSpec spec, String reason) throws IOException {
+    return save(spec, true, reason);
+  }
+
+  /// Sends a test message to a channel that runs no program.
+  ///
+  /// @throws IOException if the channel does not exist
+  public ChannelTestService.ChannelTestResult test(String name) throws IOException {
+    var configuration = context.configuration();
+    var channel = require(configuration, name);
+    var view = ChannelView.of(configuration, channel);
+    if (view.kind().equals("command")) {
+      return new ChannelTestService.ChannelTestResult(
+          name,
+          "not-sent",
+          "it runs a program; test it with a command on its host",
+          view.receives());
+    }
+    context.requireNoDryRun("a test message");
+    return ChannelTestService.ChannelTestResult.of(view, send(channel, context.secrets()::read));
+  }
+
+  private static NotificationChannel require(Configuration configuration, String name)
+      throws StorageException {
+    return find(configuration, name)
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "the configuration has no channel '%s'".formatted(HumanFormat.sanitize(name))));
+  }
+
+  private ChannelView save(ChannelSpec spec, boolean replaces, String reason) throws IOException {
     var store = context.configurationStore("");
     synchronized (store.monitor()) {
       var before = store.editor();
-      validate(spec, before.configuration());
+      if (replaces) {
+        require(before.configuration(), spec.name());
+      } else if (find(before.configuration(), spec.name()).isPresent()) {
+        throw new StorageException.AlreadyExists(
+            "channel '%s' already exists; replace it, or choose another name"
+                .formatted(spec.name()));
+      }
+      validate(spec);
       var keys = spec.keys();
       var secrets = new HashMap<SecretSource.InFile, Secret>();
       for (var key : spec.secretKeys()) {
         if (keys.remove(key) instanceof String value) {
-          var file =
-              before
-                  .configuration()
-                  .state()
-                  .resolve("channel-%016x.secret".formatted(context.random().nextLong()));
+          var file = new ChannelSecretFiles(before.configuration().state()).next(context.random());
           keys.put(key + "File", file.toString());
           secrets.put(new SecretSource.InFile(file), Secret.of(value));
         }
       }
-      var sources = editor(before).withReference(DEFAULT_ROUTE, spec.name(), true).add(keys);
+      var list =
+          replaces
+              ? editor(editor(before.sources()).remove(spec.name()))
+              : editor(before.sources()).withReference(DEFAULT_ROUTE, spec.name(), true);
+      var sources = list.add(keys);
       var after = store.parse(sources);
       var channel = find(after, spec.name()).orElseThrow();
       store.checkWritable(sources);
@@ -115,7 +160,9 @@ public record ChannelService(ServiceContext context) {
         store.replace(
             before.sources(),
             sources,
-            reason.isEmpty() ? "add channel '%s'".formatted(spec.name()) : reason);
+            reason.isEmpty()
+                ? "%s channel '%s'".formatted(replaces ? "change" : "add", spec.name())
+                : reason);
         context.warnIfNoAgent(after, "alerts are sent");
       }
       return ChannelView.of(after, channel);
@@ -130,7 +177,7 @@ public record ChannelService(ServiceContext context) {
     var store = context.configurationStore("");
     synchronized (store.monitor()) {
       var before = store.editor();
-      var sources = editor(before).withReference(DEFAULT_ROUTE, name, false).remove(name);
+      var sources = editor(before.sources()).withReference(DEFAULT_ROUTE, name, false).remove(name);
       store.parse(sources);
       store.checkWritable(sources);
       if (!context.dryRun()) {
@@ -144,21 +191,15 @@ public record ChannelService(ServiceContext context) {
     }
   }
 
-  private static ConfigListEditor editor(PolicyEditor files) {
-    return new ConfigListEditor(files.sources(), "channels", "name");
+  private static ConfigListEditor editor(List<ConfigSourceFile> sources) {
+    return new ConfigListEditor(sources, "channels", "name");
   }
 
   private static Optional<NotificationChannel> find(Configuration configuration, String name) {
     return configuration.channels().stream().filter(it -> it.name().equals(name)).findFirst();
   }
 
-  private static void validate(ChannelSpec spec, Configuration configuration)
-      throws StorageException {
-    if (find(configuration, spec.name()).isPresent()) {
-      throw new StorageException.AlreadyExists(
-          "channel '%s' already exists; remove it first, or choose another name"
-              .formatted(spec.name()));
-    }
+  private static void validate(ChannelSpec spec) throws StorageException {
     for (var entry : spec.keys().entrySet()) {
       if (!entry.getValue().toString().matches("\\P{Cc}{1,4000}")) {
         throw new StorageException.InvalidArgument(
@@ -177,18 +218,22 @@ public record ChannelService(ServiceContext context) {
 
   private void test(NotificationChannel channel, Map<SecretSource.InFile, Secret> secrets)
       throws StorageException {
-    var attempt =
-        channel.test(
-            new NotificationChannelContext(
-                source -> Objects.requireNonNull(secrets.get(source)),
-                (_, _, _) -> {
-                  throw new AssertionError(channel.name() + " must not run a program");
-                },
-                context.time()));
+    var attempt = send(channel, source -> Objects.requireNonNull(secrets.get(source)));
     if (attempt.result() != NotificationDeliveryAttempt.Result.DELIVERED) {
       throw new StorageException.Refused(
-          "channel '%s' was not added because its test message failed: %s; correct its settings, or skip the test"
+          "channel '%s' was not saved because its test message failed: %s; correct its settings, or skip the test"
               .formatted(channel.name(), attempt.reason()));
     }
+  }
+
+  private NotificationDeliveryAttempt send(
+      NotificationChannel channel, NotificationChannelContext.SecretReader secrets) {
+    return channel.test(
+        new NotificationChannelContext(
+            secrets,
+            (_, _, _) -> {
+              throw new AssertionError(channel.name() + " must not run a program");
+            },
+            context.time()));
   }
 }

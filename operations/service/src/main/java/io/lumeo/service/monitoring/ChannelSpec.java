@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param url of a webhook or an Alertmanager
 /// @param token a bearer token
+/// @param secret the key that signs the requests of a webhook
 /// @param server the mail server
 /// @param skipTest whether to add it without sending a test message
 public record ChannelSpec(
@@ -20,6 +21,7 @@ public record ChannelSpec(
     @Nullable String template,
     @Nullable Boolean allowPrivate,
     @Nullable String token,
+    @Nullable String secret,
     @Nullable String server,
     @Nullable Integer port,
     @Nullable String security,
@@ -50,8 +52,8 @@ public record ChannelSpec(
   /// The keys whose values must not be written to the configuration.
   List<String> secretKeys() {
     return kind == ChannelKind.WEBHOOK
-        ? List.of("url", "token", "password")
-        : List.of("token", "password");
+        ? List.of("url", "token", "secret", "password")
+        : List.of("token", "secret", "password");
   }
 
   /// Formats the channel without its secrets.

@@ -1,7 +1,5 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.json.JsonSchema;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -10,13 +8,11 @@ import io.lumeo.reports.doctor.HealthCheckFormatter;
 import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.UsageGauge;
 import io.lumeo.storage.health.ChangeRemedyConverter;
-import io.lumeo.storage.property.FormerPropertyChange;
+import io.lumeo.storage.plan.Change;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The structured output of a [HealthCheckReport].
@@ -60,25 +56,15 @@ public record DoctorReportView(
       RemedyAction action,
       String text,
       @Nullable String change,
-      @JsonSchema(RemedyChange.class) @Nullable Object parameters) {
+      @Nullable Change parameters) {
     static DoctorRemedyView of(Remedy advice) {
-      var change =
-          Optional.ofNullable(ChangeRemedyConverter.toChange(advice))
-              .map(FormerPropertyChange::describeRemedy);
+      var change = ChangeRemedyConverter.toChange(advice);
       return new DoctorRemedyView(
           advice.kind(),
           advice.action(),
           advice.text(),
-          change.flatMap(it -> JsonRecordMapper.typeName(it.getClass())).orElse(null),
-          change.orElse(null));
-    }
-  }
-
-  /// The schema of a remedy's parameters, which may be one of the former subtypes of `Change`.
-  public record RemedyChange() implements Supplier<Map<String, Object>> {
-    @Override
-    public Map<String, Object> get() {
-      return Map.of("$ref", "#/components/schemas/Change");
+          change == null ? null : change.kind(),
+          change);
     }
   }
 }

@@ -67,7 +67,9 @@ public record DoctorService(ServiceContext context) {
     context.observer().serverFaults(name).stream()
         .filter(it -> !isExaminedAfresh(it, name))
         .forEach(known::add);
-    if (known.stream().allMatch(it -> it.code() == ProblemCode.LVM_SCANS_VOLUMES)) {
+    boolean mayHang = known.stream().anyMatch(it -> it.code() != ProblemCode.LVM_SCANS_VOLUMES);
+    known.addAll(context.observer().programProblems());
+    if (!mayHang) {
       return withProblems(examineSystems(name), known);
     }
     var systems =

@@ -4,11 +4,7 @@ import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.configuration.ConfigParseResult;
-import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
 import java.io.IOException;
@@ -29,10 +25,6 @@ public record SilenceService(ServiceContext context) {
 
   private static final int MAX_MATCHER_LENGTH = 500;
   private static final Duration RETENTION = Duration.ofDays(90);
-
-  /// Where the CLI of release 0.1.0 stored its silences. They move to the database when one is
-  /// ended.
-  private static final String LEGACY_FILE = "conf.d/silences.yaml";
 
   /// A request to silence one alert, or all that match.
   ///
@@ -139,8 +131,8 @@ public record SilenceService(ServiceContext context) {
             "silence '%s' is defined in the configuration; remove it there"
                 .formatted(chosen.getFirst().id()));
       }
-      var legacy = legacy();
-      boolean migrates = !Collections.disjoint(legacy, ended);
+      var inFile = SilenceFileV1.read(context);
+      boolean migrates = !Collections.disjoint(inFile, ended);
       if (migrates) {
         var _ = files.editor(); // fails if removing the file would activate someone else's edits
       }
@@ -152,15 +144,14 @@ public record SilenceService(ServiceContext context) {
             var store = AlertStore.open(database);
             ended.forEach(one -> store.removeSilence(one.id()));
             if (migrates) {
-              legacy.stream()
+              inFile.stream()
                   .filter(one -> !ended.contains(one))
-                  .map(SilenceService::withContentId)
+                  .map(SilenceFileV1::convert)
                   .forEach(store::add);
             }
           });
       if (migrates && !context.dryRun()) {
-        var sources = files.sources();
-        files.replace(sources, withoutLegacyFile(sources), "move silences to the state database");
+        SilenceFileV1.delete(files);
       }
       return ended.stream().map(one -> view(one, false)).toList();
     }
@@ -179,38 +170,8 @@ public record SilenceService(ServiceContext context) {
 
   private List<Silence> handwritten() throws IOException {
     var silences = new ArrayList<>(context.configuration().alerts().silences());
-    silences.removeAll(legacy());
+    silences.removeAll(SilenceFileV1.read(context));
     return silences;
-  }
-
-  /// The silences that the configuration has only because of [#LEGACY_FILE]; none while its files
-  /// are invalid, since it cannot be changed then.
-  private List<Silence> legacy() throws IOException {
-    var configured = context.configuration().alerts().silences();
-    if (configured.isEmpty()) {
-      return List.of();
-    }
-    var sources = context.configurationStore("").sources();
-    var others = withoutLegacyFile(sources);
-    if (others.size() == sources.size()
-        || !(new ConfigurationReader().read(others)
-            instanceof ConfigParseResult.Valid(var without))) {
-      return List.of();
-    }
-    var remaining =
-        without.alerts().silences().stream().map(SilenceService::withContentId).toList();
-    return configured.stream().filter(one -> !remaining.contains(withContentId(one))).toList();
-  }
-
-  private static List<ConfigSourceFile> withoutLegacyFile(List<ConfigSourceFile> sources) {
-    return sources.stream().filter(source -> !source.file().equals(LEGACY_FILE)).toList();
-  }
-
-  /// A configured silence is numbered by its position. This ID is stable, so that an interrupted
-  /// move can be repeated.
-  private static Silence withContentId(Silence silence) {
-    var content = Json.write(silence.withId(""));
-    return silence.withId(UUID.nameUUIDFromBytes(content).toString());
   }
 
   private static List<String> targets(List<Silence> silences) {

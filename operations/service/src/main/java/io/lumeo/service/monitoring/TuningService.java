@@ -50,7 +50,8 @@ public record TuningService(
 
   private TuningReport benchmark(TunerTask work) throws IOException {
     context.requireNoDryRun("tuning");
-    var located = context.locator().locate(context.selector().selectsSystem() ? "" : "local");
+    var locator = context.locator();
+    var located = context.selector().selectsSystem() ? locator.locate("") : locator.thisHost();
     var system = located.configured();
     context.requester().stop().arm();
     try (var database = StateDatabase.open(baseline(located.state(), system.configuration()));

@@ -471,8 +471,11 @@ public record MountService(
     if (target.volume() == null) {
       return; // resolving it over NBD has checked who serves the socket
     }
+    if (GatewayDirectory.at(directory).isPresent()) {
+      return;
+    }
     var server = PoolServerClient.find(directory);
-    if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
+    if (server.isPresent()) {
       // Fails if another user serves the socket.
       server.get().open(target.attachment().volumeUuid()).close();
     }

@@ -10,6 +10,7 @@ import io.lumeo.agent.backup.UnownedBackups;
 import io.lumeo.agent.runs.BackupScheduler;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BoundedCall;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.BackupSettings;
@@ -30,16 +31,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -58,7 +53,7 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
   /// @throws StorageException if the thread is interrupted
   public List<Problem> examine(Configuration configuration, Inventory inventory)
       throws StorageException {
-    var checks = new LinkedHashMap<Destination, Future<List<Problem>>>();
+    var checks = new LinkedHashMap<Destination, BoundedCall<List<Problem>>>();
     var isStuck = stuckRepositories();
     for (var policy : configuration.policies()) {
       var volumes =
@@ -297,26 +292,19 @@ public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> 
     }
   }
 
-  private static <T> Future<T> start(Callable<T> check) {
-    var task = new FutureTask<>(check);
-    Thread.ofPlatform().daemon().name("backup check").start(task);
-    return task;
+  private static <T> BoundedCall<T> start(Callable<T> check) {
+    return BoundedCall.start("backup check", check);
   }
 
-  private static <T> T await(Future<T> check, Duration timeout, Function<String, T> onFailure)
+  private static <T> T await(BoundedCall<T> check, Duration timeout, Function<String, T> onFailure)
       throws StorageException {
-    try {
-      return check.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException e) {
-      return onFailure.apply(String.valueOf(Objects.requireNonNull(e.getCause()).getMessage()));
-    } catch (TimeoutException _) {
-      return onFailure.apply(
-          "the destination did not answer within " + HumanFormat.duration(timeout));
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new StorageException.Cancelled("the check of the backups was interrupted");
-    } finally {
-      check.cancel(true);
-    }
+    return switch (check.awaitOrCancel(timeout)) {
+      case BoundedCall.Returned<T> returned -> returned.value();
+      case BoundedCall.Threw<T>(var cause) -> onFailure.apply(String.valueOf(cause.getMessage()));
+      case BoundedCall.Overdue<T> _ ->
+          onFailure.apply("the destination did not answer within " + HumanFormat.duration(timeout));
+      case BoundedCall.Interrupted<T> _ ->
+          throw new StorageException.Cancelled("the check of the backups was interrupted");
+    };
   }
 }

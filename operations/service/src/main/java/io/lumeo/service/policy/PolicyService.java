@@ -31,6 +31,7 @@ import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -202,7 +203,10 @@ public record PolicyService(ServiceContext context) {
           var former =
               RetentionRun.formerPolicies(selection.systems(), editor.configuration().policyIds());
           var name = id == null ? editor.generateId(selection.change(), former) : id;
-          return new EditedSources("add", name, editor.add(name, selection.change(), former));
+          return new EditedSources(
+              "add",
+              name,
+              editor.add(name, selection.change().orInZone(ZoneId.systemDefault()), former));
         });
   }
 

@@ -1,10 +1,10 @@
 package io.lumeo.service.pool;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.PendingAuditedChange;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.audit.FieldDiff;
 import io.lumeo.service.config.PoolConfigFiles;

@@ -2,9 +2,9 @@ package io.lumeo.service.pool;
 
 import static io.lumeo.storage.property.PropertyTable.AUTO_EXTEND;
 
-import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.agent.forecast.AutoExtendRuleSet;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.GrowthRule;

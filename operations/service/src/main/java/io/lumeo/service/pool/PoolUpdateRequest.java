@@ -1,8 +1,10 @@
 package io.lumeo.service.pool;
 
-import io.lumeo.common.json.JsonFields;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import io.lumeo.common.json.JsonSchema;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.property.PropertyForms;
+import io.lumeo.storage.property.PropertySchemas.PoolPropertyValues;
 import io.lumeo.storage.property.PropertyValues;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,7 +19,8 @@ public record PoolUpdateRequest(
     @Nullable Long dataSizeBytes,
     @Nullable Long metadataSizeBytes,
     List<String> devices,
-    @JsonFields(PropertyForms.PoolUpdate.class) PropertyValues properties) {
+    @JsonSchema(PoolPropertyValues.class) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        PropertyValues properties) {
   public PoolUpdateRequest {
     if (Stream.of(
                 dataSizeBytes == null,

@@ -1,8 +1,8 @@
 package io.lumeo.service.remote;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TokenBucket;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.BandwidthSchedule;
 import java.time.Duration;
 import java.time.LocalTime;

@@ -36,6 +36,9 @@ public sealed interface PoolRequest {
   /// Replies with [io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents].
   record ReadUnmodified(String snapshot) implements PoolRequest {}
 
+  /// Replies with a [io.lumeo.service.client.RemoteDriverMessages.RecordedDigest].
+  record ReadRecordedDigest(String volume, List<VolumeRange> ranges) implements PoolRequest {}
+
   /// Replies with a [io.lumeo.storage.plan.Plan].
   record PlanChange(Change change) implements PoolRequest {}
 

@@ -3,6 +3,7 @@ package io.lumeo.service.remote;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.client.InventoryPage;
+import io.lumeo.service.client.RemoteDriverMessages.RecordedDigest;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.service.remote.PoolRequest.ApplyPlan;
 import io.lumeo.service.remote.PoolRequest.CloseRanges;
@@ -19,6 +20,7 @@ import io.lumeo.service.remote.PoolRequest.PoolStatus;
 import io.lumeo.service.remote.PoolRequest.ReadData;
 import io.lumeo.service.remote.PoolRequest.ReadDelta;
 import io.lumeo.service.remote.PoolRequest.ReadInventory;
+import io.lumeo.service.remote.PoolRequest.ReadRecordedDigest;
 import io.lumeo.service.remote.PoolRequest.ReadUnmodified;
 import io.lumeo.service.remote.PoolRequest.SetSizes;
 import io.lumeo.service.remote.PoolRequest.WriteData;
@@ -87,6 +89,9 @@ final class PoolRequestHandler implements Closeable {
           Response.of(system().data().delta(snapshot, base, begin, limit));
       case ReadUnmodified(var snapshot) ->
           Response.of(new UnmodifiedExtents(system().data().unmodifiedExtents(snapshot)));
+      case ReadRecordedDigest(var volume, var ranges) ->
+          Response.of(
+              new RecordedDigest(system().data().recordedDigest(volume, ranges).orElse(null)));
       case Inspect(var inspection) ->
           Response.of(system().data().inspect(inspection, ProgressMonitor.none()));
       case PlanChange(var change) -> Response.of(remember(openEndpoint().plan(change)));

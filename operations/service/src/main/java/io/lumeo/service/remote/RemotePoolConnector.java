@@ -1,7 +1,7 @@
 package io.lumeo.service.remote;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.BandwidthSchedule;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.remote.PoolRequest.PoolStatus;
@@ -19,7 +19,10 @@ public final class RemotePoolConnector implements AutoCloseable {
 
   // Guarded by this.
   private @Nullable PoolSession session;
+  private @Nullable PendingSession pending;
   private boolean exists;
+
+  private record PendingSession(PoolSession session, PoolSession.PendingReply hello) {}
 
   /// Creates a connector without connecting.
   public RemotePoolConnector(
@@ -33,6 +36,13 @@ public final class RemotePoolConnector implements AutoCloseable {
   /// Replaces the configured bandwidth limit.
   public void limitBandwidth(BandwidthSchedule schedule) {
     limiter = new BandwidthLimiter(schedule, time);
+  }
+
+  /// Starts to connect without waiting, so that both machines start up at the same time.
+  public synchronized void prepare() throws StorageException {
+    if (session == null && pending == null) {
+      pending = start();
+    }
   }
 
   /// Whether the directory has a pool.
@@ -51,6 +61,10 @@ public final class RemotePoolConnector implements AutoCloseable {
   public synchronized void close() {
     if (session != null) {
       session.close();
+    }
+    if (pending != null) {
+      pending.session.close();
+      pending = null;
     }
   }
 
@@ -74,20 +88,24 @@ public final class RemotePoolConnector implements AutoCloseable {
     return location.deadline();
   }
 
-  private PoolSession connect() throws StorageException {
-    PoolSession started;
+  private synchronized PoolSession connect() throws StorageException {
+    var started = pending == null ? start() : pending;
+    pending = null;
     try {
-      started = PoolSession.start(location.displayAddress(), opener.open());
+      exists = started.hello.result(PoolStatus.class, deadline()).exists();
+      return started.session;
+    } catch (StorageException e) {
+      started.session.close();
+      throw e;
+    }
+  }
+
+  private PendingSession start() throws StorageException {
+    try {
+      var started = PoolSession.start(location.displayAddress(), opener.open());
+      return new PendingSession(started, started.send(new PoolRequest.Hello(location.directory())));
     } catch (IOException e) {
       throw StorageException.from("connect to " + location.displayAddress(), e);
-    }
-    try {
-      var hello = started.send(new PoolRequest.Hello(location.directory()));
-      exists = hello.result(PoolStatus.class, deadline()).exists();
-      return started;
-    } catch (StorageException e) {
-      started.close();
-      throw e;
     }
   }
 }

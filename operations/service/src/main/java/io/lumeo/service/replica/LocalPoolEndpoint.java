@@ -1,10 +1,10 @@
 package io.lumeo.service.replica;
 
 import io.lumeo.agent.InstallationId;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.ChangeRequest;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeAuthor;
+import io.lumeo.changes.ChangeRequest;
+import io.lumeo.changes.ChangeService;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.host.StorageDirectories;

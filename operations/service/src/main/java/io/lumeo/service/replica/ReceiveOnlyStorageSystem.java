@@ -2,27 +2,18 @@ package io.lumeo.service.replica;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.SenderSettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.InventoryBasedMonitoring;
 import io.lumeo.storage.InventoryScope;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.SystemMonitoring;
-import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeDataAccess;
-import io.lumeo.storage.content.ForwardingRangeChannel;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.SnapshotInspectionReport;
-import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.VolumeRange;
-import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.health.HealthCheckResult;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.ReplicaTags;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
@@ -31,7 +22,6 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -39,10 +29,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// A pool as a sender with a restricted key has it: it sees only its own copies, and can add to
 /// them but not change, delete or read them. The sender may be hostile. This class forwards nothing
@@ -51,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// The receiver's retention goes by the copies' dates, so those are checked too: a new copy is not
 /// older than the newest one of its volume, and not in the future.
 record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSource clock)
-    implements StorageSystem, SystemMonitoring, VolumeDataAccess {
+    implements StorageSystem {
   private static final Pattern UUID = Pattern.compile("[A-Za-z0-9._-]{1,100}");
 
   @Override
@@ -61,12 +49,12 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
 
   @Override
   public SystemMonitoring monitoring() {
-    return this;
+    return new InventoryBasedMonitoring(this);
   }
 
   @Override
   public VolumeDataAccess data() {
-    return this;
+    return new ReceiveOnlyDataAccess(system, this);
   }
 
   @Override
@@ -82,86 +70,6 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
   @Override
   public Inventory inventory() throws StorageException {
     return visible(system.basicInventory());
-  }
-
-  @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
-      throws StorageException {
-    return new HealthCheckResult(inventory(), List.of());
-  }
-
-  @Override
-  public List<UsageSample> usage() throws StorageException {
-    return inventory().pools().stream().map(UsageSample::of).toList();
-  }
-
-  @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageException {
-    return delta(snapshot, base, 0, Integer.MAX_VALUE);
-  }
-
-  @Override
-  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageException {
-    return system
-        .data()
-        .delta(own(snapshot).uuid(), base == null ? null : own(base).uuid(), begin, limit);
-  }
-
-  @Override
-  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageException {
-    return system.data().unmodifiedExtents(own(snapshot).uuid());
-  }
-
-  /// The driver lets only an incomplete copy be written. Everything is done in whole sectors: the
-  /// checksum of a few unknown bytes would reveal them.
-  @Override
-  public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
-      throws StorageException {
-    long end = 0;
-    for (var extent : extents) {
-      require(extent.offset() >= end && isWholeSectors(extent.offset(), extent.lengthBytes()));
-      end = extent.end();
-    }
-    var channel = system.data().open(own(volume).uuid(), extents, writable);
-    return new ForwardingRangeChannel(channel.sizeBytes()) {
-      @Override
-      public ByteBuffer read(long position, int lengthBytes) throws StorageException {
-        throw denied();
-      }
-
-      @Override
-      public void write(long position, ByteBuffer bytes) throws StorageException {
-        require(writable && isWholeSectors(position, bytes.remaining()));
-        super.write(position, bytes);
-      }
-
-      @Override
-      public void zero() throws StorageException {
-        require(writable);
-        super.zero();
-      }
-
-      @Override
-      public void close() throws StorageException {
-        channel.close();
-      }
-
-      @Override
-      protected <T> T forward(ChannelCall<T> call) throws StorageException {
-        return call.apply(channel);
-      }
-    };
-  }
-
-  private static boolean isWholeSectors(long offset, long lengthBytes) {
-    return offset % UnitFormat.SECTOR_BYTES == 0 && lengthBytes % UnitFormat.SECTOR_BYTES == 0;
-  }
-
-  @Override
-  public SnapshotInspectionReport inspect(
-      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageException {
-    throw denied();
   }
 
   @Override
@@ -290,7 +198,7 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
     return SnapshotTags.withCreationTags(tags, change.name(), true);
   }
 
-  private Volume own(String uuid) throws StorageException {
+  Volume own(String uuid) throws StorageException {
     var found = system.inventory(InventoryScope.of(uuid)).volume(uuid);
     return found.filter(this::isVisible).orElseThrow(this::denied);
   }
@@ -325,13 +233,13 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
     return copy.withTags(tags);
   }
 
-  private void require(boolean isAllowed) throws StorageException {
+  void require(boolean isAllowed) throws StorageException {
     if (!isAllowed) {
       throw denied();
     }
   }
 
-  private StorageException denied() {
+  StorageException denied() {
     return new StorageException.Denied(
         "the SSH key of '%s' may only add copies of its own snapshots; do this on the receiver, or with another key"
             .formatted(sender));

@@ -97,7 +97,7 @@ public record CommandSuggestionService(StorageSystemRegistry systems) {
           RemedyAction.RESTORE_FILES.of(find(member, name).address(), path, "./restored");
       case SALVAGE_BACKUP -> RemedyAction.SALVAGE_BACKUP.of(name, path);
       case MOVE_POOL -> RemedyAction.MOVE_POOL.of("DIRECTORY");
-      case UPLOAD -> RemedyAction.UPLOAD_FILE.of();
+      case UPLOAD -> RemedyAction.UPLOAD_FILE.of(path);
     };
   }
 

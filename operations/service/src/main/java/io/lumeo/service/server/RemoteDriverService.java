@@ -1,8 +1,8 @@
 package io.lumeo.service.server;
 
 import io.lumeo.agent.InstallationId;
-import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeRequest;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.AttachmentAwareStorageSystem;
 import io.lumeo.service.ProgressActivity;
@@ -63,6 +63,16 @@ public final class RemoteDriverService {
   /// @throws IOException if the system is not the served pool
   public UnmodifiedExtents unmodified(String name, String uuid) throws IOException {
     return new UnmodifiedExtents(system(name).data().unmodifiedExtents(uuid));
+  }
+
+  /// The digest of the checksums that the pool has for ranges of a volume.
+  ///
+  /// @throws IOException if the system is not the served pool
+  public RemoteDriverMessages.RecordedDigest recordedDigest(
+      String name, String uuid, RemoteDriverMessages.RecordedDigestRequest request)
+      throws IOException {
+    return new RemoteDriverMessages.RecordedDigest(
+        system(name).data().recordedDigest(uuid, request.ranges()).orElse(null));
   }
 
   /// The first mappings in a range of a volume.

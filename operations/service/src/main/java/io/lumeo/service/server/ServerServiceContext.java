@@ -4,12 +4,12 @@ import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.ChangeRecorder;
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.monitoring.AgentMonitoring;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeAuthor;
+import io.lumeo.changes.ChangeRecorder;
+import io.lumeo.changes.ChangeService;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
@@ -27,6 +27,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -86,7 +87,13 @@ public record ServerServiceContext(
     return new StorageSystemHandle(
         systems.member(system).setup(),
         systems.managed().map(AgentFacade::configuration),
-        VolumeNameResolver::new);
+        this::names);
+  }
+
+  /// Resolves names, and times in this machine's zone.
+  VolumeNameResolver names(Inventory inventory) {
+    return new VolumeNameResolver(inventory)
+        .withTimeSelection(() -> now().atZone(ZoneId.systemDefault()));
   }
 
   @Override

@@ -108,6 +108,7 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
     return new PolledSystem(
         member,
         inventory,
+        context::names,
         systems.state(member),
         systems.managed().map(AgentFacade::configuration),
         systems.managed().flatMap(agent -> agent.watch().ioStats(member.name())));
@@ -116,6 +117,7 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
   private record PolledSystem(
       RegisteredStorageSystem member,
       Function<InventoryScope, Optional<Inventory>> latest,
+      Function<Inventory, VolumeNameResolver> resolver,
       Path state,
       Optional<Configuration> loadedConfiguration,
       Optional<IoStatReport> polledIoStats)
@@ -160,7 +162,7 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
 
     @Override
     public VolumeNameResolver names(Inventory inventory) {
-      return new VolumeNameResolver(inventory);
+      return resolver.apply(inventory);
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.lumeo.service.server;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.ChangeService;
+import io.lumeo.common.process.TimeSource;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.client.RemoteDriverMessages;
 import java.nio.file.Path;

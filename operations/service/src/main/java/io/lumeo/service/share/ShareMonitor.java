@@ -128,7 +128,7 @@ public final class ShareMonitor {
       ShareReconciler.reconcile(attachment, volume, ShareMonitor::warn).stream()
           .flatMap(status -> status.problems().stream())
           .filter(problem -> !known.contains(problem))
-          .forEach(problem -> warn(ShareService.describe(attachment.displayName(), problem)));
+          .forEach(problem -> warn(problem.describe(attachment.displayName())));
     } catch (IOException e) {
       warn(
           "cannot update the shares of '%s': %s"

@@ -94,24 +94,13 @@ public record ShareService(ServiceContext context) {
                 context::warn)
             .stream()
             .flatMap(status -> status.problems().stream())
-            .forEach(problem -> context.warn(describe(volume.name(), problem)));
+            .forEach(problem -> context.warn(problem.describe(volume.name())));
       }
     } catch (IOException e) {
       context.warn(
           "cannot update the shares now: %s; the host daemon keeps trying"
               .formatted(e.getMessage()));
     }
-  }
-
-  static String describe(String volume, ShareStatus.PartProblem problem) {
-    return switch (problem.part()) {
-      case SNAPSHOTS ->
-          "'%s' has no snapshot directory and no Previous Versions: %s"
-              .formatted(volume, problem.reason());
-      case SMB, NFS ->
-          "the %s share of '%s' does not work: %s"
-              .formatted(problem.part(), volume, problem.reason());
-    };
   }
 
   private static ShareView view(

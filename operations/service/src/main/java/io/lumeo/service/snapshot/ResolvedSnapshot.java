@@ -1,8 +1,8 @@
 package io.lumeo.service.snapshot;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;

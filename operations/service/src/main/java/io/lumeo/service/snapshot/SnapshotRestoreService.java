@@ -1,8 +1,8 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
+import io.lumeo.changes.JobActionResult;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
@@ -90,13 +90,15 @@ public record SnapshotRestoreService(ServiceContext context) {
               .operations(context, workspace)
               .download(found.host(), found.snapshot(), path, file, progress);
       if (inspection.copied().isEmpty()) {
-        throw new StorageException.Refused(
+        var reason = inspection.checks().getLast().detail();
+        var message =
             "cannot download %s from %s: %s"
-                .formatted(
-                    HumanFormat.sanitize(path),
-                    found.name(),
-                    inspection.checks().getLast().detail()),
-            RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
+                .formatted(HumanFormat.sanitize(path), found.name(), reason);
+        var remedy =
+            RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'");
+        throw reason.equals(SnapshotInspectionReport.NOT_FOUND)
+            ? new StorageException.NotFound(message, remedy)
+            : new StorageException.Refused(message, remedy);
       }
     } catch (StorageException.Denied | StorageException.CommandFailed failure) {
       throw new StorageException.Unsupported(

@@ -1,6 +1,5 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotVerificationRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.policies.SnapshotCowSize;
@@ -86,33 +85,6 @@ public record SnapshotService(ServiceContext context) {
                 .toList());
     return ChangeRunner.run(
         context, context.open(wanted.snapshot().system()), scope, names -> rollback(names, wanted));
-  }
-
-  /// Calls [#rollBack] with the conventions of a restore: a time may select the snapshot without a
-  /// prompt, and a refusal or failure is a result.
-  ///
-  /// @throws StorageException if the snapshot or its volume does not exist
-  public SnapshotOperationResults rollBackAsRestore(StorageAddress address, boolean keepSnapshot)
-      throws IOException {
-    var found = ResolvedSnapshot.findAlone(context, VolumeLookup.snapshot(address));
-    var volume = found.names().origin(found.snapshot());
-    var exact = new StorageAddress(address.system(), found.snapshot().uuid());
-    try {
-      var result =
-          rollBack(new RollbackSpec(exact, volume.uuid(), keepSnapshot, true, null))
-              .results()
-              .getFirst();
-      result.outcome().ifPresent(outcome -> outcome.warnings().forEach(context::warn));
-      return found.report(
-          result
-              .outcome()
-              .<JobActionResult>map(JobActionResult.Done::new)
-              .orElseGet(() -> new JobActionResult.DryRun(result.plan())));
-    } catch (StorageException.InvalidArgument usage) {
-      throw usage; // such as a missing confirmation, which is no result of the rollback
-    } catch (StorageException failure) {
-      return found.report(JobActionResult.of(failure));
-    }
   }
 
   /// Extends the store of a classic snapshot.

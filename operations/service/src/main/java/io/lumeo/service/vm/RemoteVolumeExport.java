@@ -1,8 +1,9 @@
 package io.lumeo.service.vm;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.common.json.OmitIfNull;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.inventory.VolumeExport;
 import io.lumeo.storage.Volume;
@@ -26,7 +27,7 @@ public record RemoteVolumeExport(
     String qemuObject,
     String qemu,
     String libvirt,
-    @OmitIfNull @Nullable String secret) {
+    @JsonInclude(NON_NULL) @Nullable String secret) {
   /// Where libvirt looks for NBD credentials by default.
   static final Path LIBVIRT_DIRECTORY = Path.of("/etc/pki/libvirt-nbd");
 

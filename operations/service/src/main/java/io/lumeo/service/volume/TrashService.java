@@ -1,6 +1,7 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeSetResult;
@@ -42,7 +43,12 @@ public record TrashService(ServiceContext context) {
         scopeOf(refs),
         names -> {
           var volumes = resolveAll(names, refs, false);
-          var changes = each(volumes, uuid -> new Change.Trash(uuid, time), " moved to the trash");
+          var until = HumanFormat.localTime(context.now().plus(time));
+          var changes =
+              each(
+                  volumes,
+                  uuid -> new Change.Trash(uuid, time),
+                  " moved to the trash until " + until);
           for (var volume : volumes) {
             changes =
                 changes.withHints(

@@ -24,6 +24,7 @@ class NbdVolumeInspectorTest {
 
   private final CountDownLatch detached = new CountDownLatch(1);
   private final ScriptedCommandRunner host = ScriptedCommandRunner.answering(this::answer);
+  private String content = "TYPE=ext4";
   private boolean isServed = true;
   private volatile boolean isShown;
 
@@ -46,7 +47,8 @@ class NbdVolumeInspectorTest {
     } else if (line.startsWith("umount --lazy")) {
       detached.countDown();
     } else if (command.program().equals("blkid")) {
-      return ScriptedCommandRunner.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
+      return ScriptedCommandRunner.success(
+          "DEVNAME=%s\n%s\n\n".formatted(command.arguments().getLast(), content));
     } else if (line.contains("-printf")) {
       return ScriptedCommandRunner.success("./etc\0d\0\0./etc/there\0f\0\0");
     }
@@ -70,6 +72,19 @@ class NbdVolumeInspectorTest {
         .last()
         .asString()
         .startsWith("rmdir ");
+  }
+
+  @Test
+  void aGuestsPhysicalVolumeNeverBecomesADevice() throws StorageException {
+    content = "TYPE=LVM2_member\nUSAGE=raid";
+
+    var found =
+        NbdVolumeInspector.create(host, true)
+            .inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
+
+    assertThat(found.toString()).contains("LVM2_member");
+    assertThat(host.executed()).allMatch(CommandAllowlist::allows);
+    assertThat(ran()).noneMatch(line -> line.startsWith("losetup --find"));
   }
 
   @Test

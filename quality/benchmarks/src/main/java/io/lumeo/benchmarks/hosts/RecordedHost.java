@@ -125,7 +125,7 @@ record RecordedHost(Path directory, int volumes) {
 
   /// Verifies that the program under test sees the recorded data.
   void check(Path lumeo) throws IOException, InterruptedException {
-    var said = BenchmarkSubprocess.run(on(lumeo.toString(), "host", "usage", "--output=json"));
+    var said = BenchmarkSubprocess.run(on(lumeo.toString(), "system", "usage", "--output=json"));
     var seen = said.split("\"uuid\"", -1).length - 1;
     if (seen < volumes) {
       throw new IOException("%d volumes were recorded, and %d seen".formatted(volumes, seen));

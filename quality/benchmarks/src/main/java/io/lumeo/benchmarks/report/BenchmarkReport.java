@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /// Records runs in `benchmarks.tsv`, and renders `benchmarks.md` from it. Each chart and table
 /// names its build, because a release reruns only the parts whose code has changed.
@@ -34,14 +35,18 @@ public record BenchmarkReport(Path docs) {
           new Table("cluster-commits", "A volume beside uploads"),
           new Table("cluster-fill", "A bucket that fills"),
           new Table("replication", "Replication over SSH"),
-          new Table("mounted", "Mounted volumes"));
+          new Table("mounted", "Mounted volumes"),
+          new Table("process", "The start of a command, and a server's memory"));
+
+  /// A comparison with an earlier release finds regressions, and stays in the raw results.
+  private static final Pattern EARLIER_RELEASE = Pattern.compile(" : \\d+\\.\\d+\\.\\d+$");
 
   private static final String INTRODUCTION =
       """
       # Benchmarks
 
       `./dev bench` generates this page from the [raw results](benchmarks.tsv), which also have other peers, CPU time, memory and recovery times.
-      See the [methods](design/benchmark-methods.md), and the [analysis](design/benchmark-analysis.md) of the missed targets.
+      See the [methods](design/benchmark-methods.md), and the [measurements by script](reference/measurements.md).
 
       A bar is Lumeo's rate divided by the peer's, so right of 1× is faster. A black mark is the target. Both systems run alternately, with all nodes on
       one machine. The result is the median of the rounds' ratios, so it can differ from the ratio of the medians in parentheses.
@@ -99,7 +104,9 @@ public record BenchmarkReport(Path docs) {
     var table = new StringBuilder("\n## %s\n\n%s\n\n".formatted(title, provenance(run)));
     table.append(
         "| measurement : peer | medians | result | target | |\n| --- | --- | --- | --- | --- |\n");
-    run.results().forEach(result -> table.append(result.row()).append('\n'));
+    run.results().stream()
+        .filter(result -> !EARLIER_RELEASE.matcher(result.what()).find())
+        .forEach(result -> table.append(result.row()).append('\n'));
     return table.toString();
   }
 

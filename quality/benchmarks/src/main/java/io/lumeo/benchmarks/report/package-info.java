@@ -1,4 +1,4 @@
-/// Renders `docs/benchmarks.md` and its chart.
+/// Renders `docs/benchmarks.md`, its charts, and the READMEs' headline figures.
 @NullMarked
 package io.lumeo.benchmarks.report;
 

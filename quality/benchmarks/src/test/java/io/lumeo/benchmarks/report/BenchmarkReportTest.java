@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,27 @@ class BenchmarkReportTest {
           .as("./dev bench page renders these files")
           .allSatisfy(file ->
               assertThat(published.resolve(docs.relativize(file))).hasSameBinaryContentAs(file));
+    }
+  }
+
+  @Test
+  void readmesSummarizeTheRawResults(@TempDir Path copy) throws IOException {
+    var readmes = List.of("README.md", "README.zh-CN.md");
+    Files.createDirectory(copy.resolve("docs"));
+    Files.copy(
+        RepositoryPaths.root().resolve("docs/benchmarks.tsv"), copy.resolve("docs/benchmarks.tsv"));
+    for (var name : readmes) {
+      var text = Files.readString(RepositoryPaths.root().resolve(name));
+      Files.writeString(copy.resolve(name), text.replaceAll("(?m)^\\|.* \\d+\\.\\d\\d \\|\n", ""));
+    }
+
+    new ReadmeSummary(copy).render();
+
+    for (var name : readmes) {
+      assertThat(Files.readString(RepositoryPaths.root().resolve(name)))
+          .as("./dev bench page renders the table of %s", name)
+          .contains("MinIO | ")
+          .isEqualTo(Files.readString(copy.resolve(name)));
     }
   }
 

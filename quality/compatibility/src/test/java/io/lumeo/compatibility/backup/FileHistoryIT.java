@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,9 +49,11 @@ class FileHistoryIT {
     edit("mkdir docs");
     put("docs/Plan.txt", "first");
     snapshot("a");
+    awaitNextSecond();
     rig.ok("backup create v@a REPO");
     put("docs/Plan.txt", "the second");
     snapshot("b");
+    awaitNextSecond();
     var offsite = directory.resolve("offsite");
     rig.ok("snapshot copy v@b " + offsite);
     put("other", "unrelated");
@@ -179,6 +182,12 @@ class FileHistoryIT {
   private void snapshot(String name) throws IOException {
     rig.write(0, Files.readAllBytes(fileSystem));
     rig.ok("snapshot create v@" + name);
+  }
+
+  /// Once a snapshot is deleted, its copies and backups are ordered by dates of whole seconds.
+  private static void awaitNextSecond() {
+    long second = Instant.now().getEpochSecond();
+    Awaitility.await().until(() -> Instant.now().getEpochSecond() > second);
   }
 
   private List<String> versions(String command) throws IOException {

@@ -35,7 +35,7 @@ class MachineRecoveryIT {
             8 * BackupRig.MIB);
     recovered = directory.resolve("recovered");
     rig.write(0, 4 * BackupRig.MIB, new Random(1));
-    rig.ok("volume create vm 8M --tag production --quota 6M");
+    rig.ok("volume create vm 8M --tag production -O quota=6M");
     rig.ok("volume create scratch 8M");
     rig.ok("backup init offsite REPO");
     rig.ok("policy add v* --daily --backup offsite");

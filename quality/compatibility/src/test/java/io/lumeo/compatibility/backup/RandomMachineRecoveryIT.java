@@ -233,10 +233,10 @@ class RandomMachineRecoveryIT {
       write(name, random);
       for (var command :
           List.of(
-              "volume set %s --quota 9M",
+              "volume set %s quota=9M",
               "volume set %s --add-tag team=a",
               "volume set %s --add-tag lumeo.csi.name=1f",
-              "volume set %s --max-iops 500",
+              "volume set %s max-iops=500",
               "volume grant %s --user nobody",
               "volume resize %s +1M",
               "snapshot create %s")) {
@@ -246,7 +246,7 @@ class RandomMachineRecoveryIT {
       }
     }
     rig.ok(
-        "pool set --commit-period %d --discard %s"
+        "pool set commit-period=%d discard=%s"
             .formatted(random.nextInt(2, 9), random.nextBoolean() ? "ignore" : "nopassdown"));
     Files.write(
         rig.pool.resolve("conf.d/more.yaml"),

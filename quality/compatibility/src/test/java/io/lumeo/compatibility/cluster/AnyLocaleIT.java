@@ -51,7 +51,7 @@ class AnyLocaleIT {
       for name in 合同 发票 收据 \uFFFD; do echo text >$name.txt; done
       lumeo client upload --yes --meta owner=李 合同.txt
       LANG=xx_YY.UTF-8 lumeo client upload --yes --meta owner=李 发票.txt
-      LC_ALL=C jvm client upload --yes --meta owner=李 收据.txt
+      LC_ALL=C lumeo client upload --yes --meta owner=李 收据.txt
       lumeo client upload --yes --meta owner=李 \uFFFD.txt
       lumeo client download 合同.txt 副本.txt
       cmp 合同.txt 副本.txt
@@ -102,7 +102,7 @@ class AnyLocaleIT {
             "lumeo client upload \uFFFD $bad", "the argument '\\xe4' is not valid UTF-8",
             "lumeo pool create --data-size 64MiB --dir tags && lumeo volume create v 1M --dir tags --tag 标签",
                 "invalid tag '标签'",
-            "jvm client upload $bad", "the argument '\\xe4' is not valid UTF-8",
+            "jvm client upload 合同", "set LC_ALL=C.UTF-8",
             "mkdir $bad && cd $bad && lumeo pool create", "/\\xe4 is not valid UTF-8",
             "LUMEO_DIR=$bad lumeo volume list", "variable LUMEO_DIR is not valid UTF-8",
             "unset LUMEO_DIR; RESTIC_PASSWORD=$bad lumeo backup init ./new",

@@ -54,7 +54,7 @@ class CsiInGuestIT {
   void logicalVolumeIsItsOwnDevice() throws IOException {
     // Lumeo does not pass LVM_SYSTEM_DIR on, and the guest has no udev.
     shell("mount --bind $LVM_SYSTEM_DIR /etc/lvm");
-    shell("lvcreate -q --thinpool thin -L 400M vg; driver --host local");
+    shell("lvcreate -q --thinpool thin -L 400M vg; driver --system local");
     var volume = publishAndGrow("/dev/mapper/vg-db");
     var snapshot =
         Csi.CreateSnapshotRequest.newBuilder()

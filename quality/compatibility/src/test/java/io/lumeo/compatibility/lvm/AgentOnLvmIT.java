@@ -47,6 +47,7 @@ import tools.jackson.databind.json.JsonMapper;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("agent")
+@Tag("changes")
 @Tag("forecasts")
 @Tag("state")
 class AgentOnLvmIT {

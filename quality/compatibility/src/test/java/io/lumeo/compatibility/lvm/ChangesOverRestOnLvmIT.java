@@ -95,7 +95,7 @@ class ChangesOverRestOnLvmIT {
         .satisfies(size -> assertThat(Integer.parseInt(size)).isGreaterThan(100));
     change("PATCH", "/pools/vg%2Fpool", "{\"dataSizeBytes\": %d}".formatted(160 * MIB));
     assertThat(guest.mib("pool")).isEqualTo(160);
-    change("PATCH", "/pools/vg%2Fpool", "{\"errorIfNoSpace\": true}");
+    change("PATCH", "/pools/vg%2Fpool", "{\"properties\": {\"error-if-no-space\": true}}");
     assertThat(guest.output("dmsetup status vg-pool-tpool")).contains("error_if_no_space");
 
     guest.shell("echo second >/mnt/web/page; umount /mnt/web");

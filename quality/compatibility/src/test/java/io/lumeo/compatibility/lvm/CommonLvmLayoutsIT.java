@@ -208,7 +208,7 @@ class CommonLvmLayoutsIT {
     type("lvcreate -T -L 4M -Zn --discards nopassdown -V 8M -n thin vg/pool");
     assertThat(type("lumeo system show")).containsPattern("vg/pool .* nopassdown +no +queue");
 
-    type("lumeo pool set vg/pool --error-if-no-space true");
+    type("lumeo pool set vg/pool error-if-no-space=true");
 
     assertThat(type("dmsetup table vg-pool-tpool")).contains("error_if_no_space");
     assertThat(type("lumeo system show")).containsPattern("vg/pool .* nopassdown +no +error");

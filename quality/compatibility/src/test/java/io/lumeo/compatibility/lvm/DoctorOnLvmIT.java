@@ -129,7 +129,8 @@ class DoctorOnLvmIT {
       var unchanged = remembering(guest.rig.commands());
       var system =
           LvmGuest.system(unchanged, directory, LvmDriverConfig.defaults().reservePercent());
-      var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
+      var diagnosis =
+          system.monitoring().diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
       var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
       var findings =
           HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults()).problems();
@@ -169,6 +170,7 @@ class DoctorOnLvmIT {
           // Only a pool in sparse files has a disk underneath that can fill up.
           .filteredOn(code -> code != ProblemCode.POOL_DISK_FULL)
           .filteredOn(code -> code != ProblemCode.POOL_IO_ERRORS) // LVM does not count them
+          .filteredOn(code -> code != ProblemCode.VOLUME_AT_QUOTA) // nor has it quotas
           .filteredOn(code -> find(all, code, subject(code)).isEmpty())
           .as("not found")
           .isEmpty();

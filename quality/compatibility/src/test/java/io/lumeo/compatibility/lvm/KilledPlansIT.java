@@ -82,7 +82,8 @@ class KilledPlansIT {
   void volumeIsRestoredAfterKillDuringMoveToTrash() throws Exception {
     var mine = guest.uuid("mine");
     var plan = killed(new Change.Trash(mine, Duration.ofDays(1)), Moment.AFTER, "lvm lvrename");
-    assertThat(guest.system.undo(plan, ProgressMonitor.none()).result()).isEqualTo(Result.UNDONE);
+    assertThat(guest.system.recovery().undo(plan, ProgressMonitor.none()).result())
+        .isEqualTo(Result.UNDONE);
     assertThat(guest.uuid("mine")).isEqualTo(mine);
     assertThat(guest.output("lvs --noheadings -o lv_tags vg/mine")).isEqualTo("lumeo.managed");
   }
@@ -113,9 +114,9 @@ class KilledPlansIT {
             guest.uuid("night"), true, List.of("lost+found"), Map.of(), List.of(), null);
     KilledProcess.inspect(guest, guest.uuid("night"), Moment.BEFORE, "e2fsck");
     assertThat(guest.output("ls /dev/mapper")).contains("lumeo-verify-");
-    assertThat(guest.system.unfinishedPlans()).isEmpty();
+    assertThat(guest.system.recovery().unfinishedPlans()).isEmpty();
     assertThat(guest.output("ls /dev/mapper")).doesNotContain("lumeo-verify-");
-    assertThat(guest.system.inspect(request, ProgressMonitor.none()).passed()).isTrue();
+    assertThat(guest.system.data().inspect(request, ProgressMonitor.none()).passed()).isTrue();
     guest.expectWritten("secret");
 
     guest.shell("umount /mnt/secret");
@@ -133,15 +134,15 @@ class KilledPlansIT {
   /// Returns the unfinished plan that the next process finds.
   private UnfinishedPlan killed(Change change, Moment moment, String command) throws Exception {
     KilledProcess.apply(guest, change, moment, command);
-    var unfinished = guest.system.unfinishedPlans();
+    var unfinished = guest.system.recovery().unfinishedPlans();
     assertThat(unfinished).hasSize(1);
     assertThat(unfinished.getFirst().plan().change()).isEqualTo(change);
     return unfinished.getFirst();
   }
 
   private Result finish(UnfinishedPlan plan) throws StorageException {
-    var result = guest.system.resume(plan, ProgressMonitor.none()).result();
-    assertThat(guest.system.unfinishedPlans()).isEmpty();
+    var result = guest.system.recovery().resume(plan, ProgressMonitor.none()).result();
+    assertThat(guest.system.recovery().unfinishedPlans()).isEmpty();
     return result;
   }
 }

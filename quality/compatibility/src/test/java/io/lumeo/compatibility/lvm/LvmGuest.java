@@ -169,7 +169,8 @@ public final class LvmGuest implements AutoCloseable {
 
   /// Runs the health checks.
   HealthCheckReport examine() throws StorageException {
-    var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
+    var diagnosis =
+        system.monitoring().diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
     return HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults());
   }

@@ -94,7 +94,10 @@ class LvmInspectionIT {
       for (var name : ALL) {
         var out = Files.createDirectory(directory.resolve(name));
         var found =
-            guest.system.inspect(request(guest, name + "-snap", out), ProgressMonitor.none());
+            guest
+                .system
+                .data()
+                .inspect(request(guest, name + "-snap", out), ProgressMonitor.none());
         assertThat(found.checks().stream().filter(finding -> !finding.passed()))
             .as(name + ": " + found)
             .extracting(CheckOutcome::check)
@@ -108,7 +111,7 @@ class LvmInspectionIT {
       assertThat(guest.output("wc -l < /proc/mounts")).isEqualTo(mounts);
       assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain("verify");
       assertThat(guest.output("ls -A /run/lumeo/inspect")).isEmpty();
-      assertThat(guest.system.unfinishedPlans()).isEmpty();
+      assertThat(guest.system.recovery().unfinishedPlans()).isEmpty();
       guest.shell("test ! -e pwned; test ! -e /pwned");
       guest.expectWritten(ALL.toArray(String[]::new));
     }
@@ -149,12 +152,12 @@ class LvmInspectionIT {
         PartitionedDisk.image(directory));
     var out = Files.createDirectory(directory.resolve("partitions"));
     var ofGpt = PartitionedDisk.request(guest.uuid("gpt-snap"), out);
-    PartitionedDisk.expect(guest.system.inspect(ofGpt, ProgressMonitor.none()), out);
+    PartitionedDisk.expect(guest.system.data().inspect(ofGpt, ProgressMonitor.none()), out);
 
     var ofMbr =
         new SnapshotInspectionRequest(
             guest.uuid("mbr-snap"), true, List.of(), Map.of(), List.of("/logged"), out);
-    var found = guest.system.inspect(ofMbr, ProgressMonitor.none());
+    var found = guest.system.data().inspect(ofMbr, ProgressMonitor.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
     assertThat(out.resolve("logged")).hasContent("in the log");
     assertThat(guest.output("losetup --all")).isEmpty();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -64,8 +64,8 @@ class LvmOfDebian13IT {
               Change.UpdateHolders.class,
               Change.ResolveDamage.class,
               Change.SendPoolMessage.class));
-      assertThat(made).containsExactlyInAnyOrderElementsOf(JsonRecordMapper.subtypes(Change.class));
-      assertThat(guest.system.unfinishedPlans()).isEmpty();
+      assertThat(made).containsExactlyInAnyOrderElementsOf(JsonTypes.subtypes(Change.class));
+      assertThat(guest.system.recovery().unfinishedPlans()).isEmpty();
     }
   }
 

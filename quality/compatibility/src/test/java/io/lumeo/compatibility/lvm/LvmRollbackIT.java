@@ -123,7 +123,7 @@ class LvmRollbackIT {
           .isInstanceOf(StorageException.CommandFailed.class)
           .hasMessageContaining("the merge of snap failed");
       assertThat(guest.system.basicInventory().volume("worn/safety")).isPresent();
-      assertThat(guest.system.unfinishedPlans()).isEmpty();
+      assertThat(guest.system.recovery().unfinishedPlans()).isEmpty();
     }
   }
 

@@ -132,9 +132,14 @@ class LvmSnapshotsIT {
     guest.shell("dd if=/dev/urandom of=/mnt/data/kept bs=1M count=4 conv=notrunc,fsync");
     var pool = guest.system.inventory().pool("pool").orElseThrow();
     var two = guest.uuid("two");
-    var spaces = guest.system.snapshotSpace(pool.uuid());
+    var spaces = guest.system.space().snapshotSpace(pool.uuid());
     var both = spaces.stream().map(ReclaimableSnapshotSpace::snapshot).collect(Collectors.toSet());
-    assertThat(guest.system.freedBytes(Map.of("both", both), ProgressMonitor.none()).get("both"))
+    assertThat(
+            guest
+                .system
+                .space()
+                .freedBytes(Map.of("both", both), ProgressMonitor.none())
+                .get("both"))
         .isBetween(
             spaces.stream().mapToLong(ReclaimableSnapshotSpace::uniqueBytes).sum(),
             pool.data().usedBytes());

@@ -179,7 +179,7 @@ class RemoteMountIT {
         .contains("web@");
     sh(
         """
-        refused 'attached by' server pool set --read-only
+        refused 'attached by' server pool set read-only=true
         refused 'attached by .*--force' server volume detach v
 
         # No new connection is possible, but that of the proxy works.

@@ -53,6 +53,7 @@ public class SharesIT {
       lumeo volume clone office@monday public
       lumeo volume mount public /srv/clone
       says 'already has a share' lumeo volume set public share-smb=on
+      says "SMB share of 'public' does not work" lumeo doctor
       says NO_SUCH_FILE smb alice public 'ls report.txt'
 
       lumeo volume umount public
@@ -62,6 +63,13 @@ public class SharesIT {
       await 'umount /srv/docs'
       says NT_STATUS smb bob office ls
       await '! grep office /run/lumeo-shares/smb.conf && ! ls /etc/exports.d/lumeo-*'
+
+      # As at a boot: no daemon runs, nothing is recorded, and fstab's helper mounts the volume.
+      pkill -KILL -f 'Main helper' || true
+      rm -r /run/lumeo-shares
+      mount.lumeo "$PWD/demo:office" /srv/docs -o rw
+      await 'smb bob office "get report.txt -" | grep "first draft"'
+      await 'umount /srv/docs'
 
       # As in the package, a server without root mounts and shares through the helper.
       install -d -o bob /srv/pool

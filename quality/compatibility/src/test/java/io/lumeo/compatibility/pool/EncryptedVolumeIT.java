@@ -90,7 +90,7 @@ class EncryptedVolumeIT {
     scenario.run();
     var password = " --password-file " + key(scratch, 'c');
     ok("snapshot verify secret@old");
-    ok("clone secret@old twin");
+    ok("volume clone secret@old twin");
     ok("backup init %s/repo" + password);
     ok("backup create secret@old %s/repo" + password);
     ok("backup restore %s/repo secret@old %s/restored" + password);
@@ -147,7 +147,7 @@ class EncryptedVolumeIT {
     ok("volume umount big");
     assertThat(
             ok("volume show big --output json")
-                .replaceFirst("(?s).*?\"mappedBytes\" ?: ?(\\d+).*", "$1"))
+                .replaceFirst("(?s).*?\"usedBytes\" ?: ?(\\d+).*", "$1"))
         .asLong()
         .isLessThan(32L << 20);
 

@@ -79,7 +79,7 @@ class FullDiskIT {
   void writesFailOneByOneWhenTheDiskBelowIsFullAndGoOnWhenItIsNot() throws IOException {
     try (var up = LumeoUpProcess.in(disk.resolve("data"))) {
       var uri = "nbd+unix:///vol0?socket=" + disk.resolve("data/nbd.sock");
-      up.run("pool", "set", "--no-space-timeout", "1").expectSuccess();
+      up.run("pool", "set", "no-space-timeout=1").expectSuccess();
       var image = scratch.resolve("image");
       Files.write(image, DeviceContents.random(new Random(1), 8 * MIB));
       assertThat(ExternalTool.named("nbdcopy").run(image, uri).expectExit(1).stderr())

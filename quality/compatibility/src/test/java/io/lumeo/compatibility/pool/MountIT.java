@@ -211,7 +211,7 @@ class MountIT {
           "volume resize v 512M",
           "volume delete v",
           "volume rename v w",
-          "pool set --read-only",
+          "pool set read-only=true",
           "pool message delete " + id
         }) {
       var words =

@@ -148,7 +148,7 @@ class MountedVolumeFaultsIT {
   void punchedRangeReadsAsZeroesInEveryDiscardMode(String mode) {
     sh(
         """
-        lumeo pool set --discard %s
+        lumeo pool set discard=%s
         device=$(lumeo volume attach vol0)
         trap 'lumeo volume detach vol0' EXIT
         yes | head -c 1M >expected
@@ -450,13 +450,13 @@ class MountedVolumeFaultsIT {
     lumeo("volume mount x ./mnt --fs xfs");
     sh("echo kept >mnt/f");
     lumeo("snapshot create x first");
-    lumeo("volume set x --quota 1M");
+    lumeo("volume set x quota=1M");
     sh("head -c 20M /dev/urandom >mnt/large");
 
     assertThat(lumeo("snapshot create x second"))
         .containsAnyOf("had to be repeated", "only crash-consistent");
     sh("refused 1 fsfreeze -u mnt; xfs_io -x -c shutdown mnt || refused 1 stat mnt");
-    lumeo("volume set x --quota 0");
+    lumeo("volume set x quota=0");
     assertThat(lumeo("volume mount x ./mnt")).contains("mounting it again");
     sh("grep -x kept mnt/f");
   }

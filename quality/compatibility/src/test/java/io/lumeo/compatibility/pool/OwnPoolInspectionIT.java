@@ -39,7 +39,15 @@ class OwnPoolInspectionIT {
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
   void fileIsRestoredFromFullPoolOnlineAndOffline(String fileSystem) throws IOException {
-    run("pool", "create", "--data-size", "128M", "--meta-size", "8M", "--error-if-no-space");
+    run(
+        "pool",
+        "create",
+        "--data-size",
+        "128M",
+        "--meta-size",
+        "8M",
+        "-O",
+        "error-if-no-space=true");
     try (var lumeo = LumeoUpProcess.in(pool)) {
       takeSnapshotWithDirtyLog(lumeo, fileSystem);
       fill();

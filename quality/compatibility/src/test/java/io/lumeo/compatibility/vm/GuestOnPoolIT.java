@@ -87,7 +87,7 @@ class GuestOnPoolIT {
     asUser("daemon", "web-data").expectExit(1);
 
     lumeo.run("snapshot", "create", "load", "private").expectSuccess();
-    lumeo.run("clone", "load@private", "clone").expectSuccess();
+    lumeo.run("volume", "clone", "load@private", "clone").expectSuccess();
     for (var export : List.of("", "load@private", "private", "clone")) {
       asUser(QEMU_USER, export).expectExit(1);
     }

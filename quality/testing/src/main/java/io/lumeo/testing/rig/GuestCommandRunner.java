@@ -97,7 +97,6 @@ record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories)
         "PATH",
         directories.stream().map(Path::toString).collect(Collectors.joining(":")),
         (path, more) -> more.isEmpty() ? path : more + ":" + path);
-    variables.put("DM_DISABLE_UDEV", "1");
     variables.put("LD_PRELOAD", UserModeLinuxGuest.AHEAD.toString());
     variables.put("LVM_SYSTEM_DIR", "/run/lvm-system");
     return variables;

@@ -1,11 +1,13 @@
 package io.lumeo.copies.backup;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.problem.RemedyAction;
@@ -96,9 +98,9 @@ public final class BackupCatalog {
       Map<String, SortedSet<String>> destinations,
       Map<String, BackupVerification> verifications,
       List<LastBackup> lastBackups,
-      @OmitIfNull @Nullable PendingAdoption adoption,
-      @OmitIfNull @Nullable List<String> originalsDestinations,
-      @OmitIfNull @Nullable Map<String, SortedSet<String>> restoredFrom)
+      @JsonInclude(NON_NULL) @Nullable PendingAdoption adoption,
+      @JsonInclude(NON_NULL) @Nullable List<String> originalsDestinations,
+      @JsonInclude(NON_NULL) @Nullable Map<String, SortedSet<String>> restoredFrom)
       implements BackupCatalogContentsRecordBuilder.With {
     /// Makes the collections mutable.
     public Contents {

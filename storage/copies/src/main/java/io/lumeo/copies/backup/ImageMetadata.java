@@ -1,6 +1,8 @@
 package io.lumeo.copies.backup;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
@@ -21,8 +23,8 @@ record ImageMetadata(
     int blobBytes,
     int sectorBytes,
     @Nullable Long unmodifiedBytes,
-    @OmitIfNull @Nullable Integer luksHeaderBytes,
-    @OmitIfNull @Nullable List<VolumeRange> lost) {
+    @JsonInclude(NON_NULL) @Nullable Integer luksHeaderBytes,
+    @JsonInclude(NON_NULL) @Nullable List<VolumeRange> lost) {
   static final String FILE = "lumeo.json";
   static final int FORMAT = 1;
 

@@ -1,13 +1,12 @@
 package io.lumeo.copies.backup;
 
-import static io.lumeo.storage.property.PropertyTable.NO_SPACE_TIMEOUT;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonFields;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticId;
@@ -16,13 +15,12 @@ import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.property.Property;
-import io.lumeo.storage.property.PropertyForms;
-import io.lumeo.storage.property.PropertyTags;
 import io.lumeo.storage.property.PropertyValues;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -36,30 +34,34 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes all of the system's volumes, with or without backups
 /// @param configurationFile the path of the main file; null if there was none
 /// @param configuration the text of each file, the main one first
-/// @param machine null in the backups of 0.2.0
+/// @param machine null if it is not known
 public record RecoveryManifest(
     String system,
     String repository,
     List<VolumeProperties> volumes,
     @Nullable String configurationFile,
     List<String> configuration,
-    @OmitIfNull @Nullable MachineProperties machine) {
+    @JsonInclude(NON_NULL) @Nullable MachineProperties machine) {
   static final String FILE = "recovery.json";
+  private static final long VERSION = 2;
 
   /// The properties of a volume.
   ///
   /// @param history see [VolumeBackup#history]
   /// @param tags those that users and plug-ins have set, including local grants
-  /// @param stored see [#values]
-  /// @param ancestors the UUIDs of what it was cloned from, the closest first; null in the backups
-  ///   of 0.2.0
+  /// @param values those that differ from their defaults
+  /// @param ancestors the UUIDs of what it was cloned from, the closest first; null if unknown
   public record VolumeProperties(
       String history,
       String name,
       SortedSet<String> tags,
-      @JsonFields(PropertyForms.Initial.class) PropertyValues stored,
+      PropertyValues values,
       List<PersistentMount> mounts,
-      @OmitIfNull @Nullable List<String> ancestors) {
+      @JsonInclude(NON_NULL) @Nullable List<String> ancestors) {
+    public VolumeProperties {
+      values = values.withoutDefaults();
+    }
+
     /// The tags to restore, without grants.
     public List<String> plainTags() {
       return tags.stream()
@@ -72,22 +74,16 @@ public record RecoveryManifest(
       return VolumeGrant.in(tags.stream().filter(VolumeTags::isRestorable).toList());
     }
 
-    /// The values that differ from their defaults. Backups up to 0.3.0 have I/O limits among their
-    /// tags.
-    public PropertyValues values() {
-      return PropertyTags.decode(tags).with(stored).withoutDefaults();
-    }
-
     /// Returns a copy without grants. Anyone who knows the repository's password can put one into a
     /// backup.
     public VolumeProperties withoutGrants() {
       return new VolumeProperties(
-          history, name, new TreeSet<>(plainTags()), values(), mounts, ancestors);
+          history, name, new TreeSet<>(plainTags()), values, mounts, ancestors);
     }
 
     /// Returns a copy with other mounts.
     public VolumeProperties withMounts(List<PersistentMount> mounts) {
-      return new VolumeProperties(history, name, tags, stored, mounts, ancestors);
+      return new VolumeProperties(history, name, tags, values, mounts, ancestors);
     }
   }
 
@@ -102,27 +98,10 @@ public record RecoveryManifest(
       long usedBytes, @Nullable PoolProperties pool, boolean isCopy, List<String> omitted) {}
 
   /// The settings of a Lumeo pool.
-  ///
-  /// @param isTimeoutChosen null in backups up to 0.4.0, which have the default timeout of that
-  ///   time like a chosen one
-  public record PoolProperties(
-      long blockBytes,
-      @JsonFields(PropertyForms.OfPool.class) PropertyValues values,
-      @OmitIfNull @Nullable Boolean isTimeoutChosen) {
-    private static final long FORMER_DEFAULT_TIMEOUT_SECONDS = 60;
-
-    /// Describes a pool as it is now.
-    public static PoolProperties of(long blockBytes, PropertyValues values) {
-      return new PoolProperties(blockBytes, values, !values.isDefault(NO_SPACE_TIMEOUT));
-    }
-
+  public record PoolProperties(long blockBytes, PropertyValues values) {
     /// The values for the pool that replaces it.
     public PropertyValues restorable() {
-      boolean isFormerDefault =
-          isTimeoutChosen == null && values.get(NO_SPACE_TIMEOUT) == FORMER_DEFAULT_TIMEOUT_SECONDS;
-      return values
-          .keptBy(Property.Operation.BACKUP)
-          .filter(property -> !(isFormerDefault && property.equals(NO_SPACE_TIMEOUT)));
+      return values.keptBy(Property.Operation.BACKUP);
     }
   }
 
@@ -146,10 +125,8 @@ public record RecoveryManifest(
           json.writeBytes(blobs.readData(blob));
         }
         try {
-          return Optional.of(
-              JsonRecordMapper.fromStoredTree(
-                  Json.read("it", json.toByteArray()), RecoveryManifest.class));
-        } catch (InvalidJsonException e) {
+          return Optional.of(decode(json.toByteArray()));
+        } catch (InvalidJsonException | IllegalArgumentException e) {
           throw new StorageException.Damaged(
               "the %s of backup %s is not valid: %s"
                   .formatted(
@@ -160,8 +137,27 @@ public record RecoveryManifest(
     return Optional.empty();
   }
 
+  static RecoveryManifest decode(byte[] json) throws InvalidJsonException, StorageException {
+    var tree = Json.read("it", json);
+    var version = tree instanceof Map<?, ?> fields ? fields.remove("version") : null;
+    if (version == null) {
+      return JsonRecordMapper.fromTreeOfAnyRelease(tree, RecoveryManifestV1.class).upgrade();
+    }
+    if (!version.equals(VERSION)) {
+      throw new StorageException.Unsupported(
+          "a later release has written the %s of this backup; upgrade Lumeo".formatted(FILE));
+    }
+    return JsonRecordMapper.fromStoredTree(tree, RecoveryManifest.class);
+  }
+
+  byte[] encode() {
+    var fields = JsonRecordMapper.fields(this);
+    fields.put("version", VERSION);
+    return Json.write(fields);
+  }
+
   TreeNode save(SnapshotWriter writer) throws StorageException {
-    var json = Json.write(this);
+    var json = encode();
     var blobs = new ArrayList<ResticId>();
     for (int offset = 0; offset < json.length; offset += ImageLayout.MAX_BLOB_BYTES) {
       writer.save(

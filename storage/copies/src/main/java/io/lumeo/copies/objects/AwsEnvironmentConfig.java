@@ -1,24 +1,18 @@
 package io.lumeo.copies.objects;
 
 import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.common.ProxyVariables;
+import io.lumeo.common.TrustedAuthorities;
+import io.lumeo.common.text.InvalidQuantityException;
 import io.lumeo.common.text.UnitFormat;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
@@ -39,6 +33,8 @@ import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
 final class AwsEnvironmentConfig {
   private final Function<String, Optional<String>> environment;
 
+  private volatile boolean refusesPathStyle;
+
   AwsEnvironmentConfig(Function<String, Optional<String>> environment) {
     this.environment = environment;
   }
@@ -50,11 +46,11 @@ final class AwsEnvironmentConfig {
   /// How long a request is repeated during an outage.
   Duration retryLimit() throws InvalidArgument {
     var text = environment.apply("LUMEO_S3_RETRY_FOR");
-    if (text.isPresent() && !text.get().matches("\\d{1,4}[smh]")) {
-      throw new InvalidArgument(
-          "LUMEO_S3_RETRY_FOR is invalid; expected a duration such as 30s or 5m");
+    try {
+      return text.map(UnitFormat::parseDuration).orElse(OutageWaiter.DEFAULT_LIMIT);
+    } catch (InvalidQuantityException e) {
+      throw new InvalidArgument("LUMEO_S3_RETRY_FOR is invalid: " + e.getMessage());
     }
-    return text.map(UnitFormat::parseDuration).orElse(OutageWaiter.DEFAULT_LIMIT);
   }
 
   /// Creates the HTTP client.
@@ -72,8 +68,7 @@ final class AwsEnvironmentConfig {
             .socketTimeout(Duration.ofMinutes(1))
             .proxyConfiguration(proxy(usesTls));
     if (usesTls) {
-      trustManagers(caVariable)
-          .ifPresent(factory -> http.tlsTrustManagersProvider(factory::getTrustManagers));
+      http.tlsTrustManagersProvider(authorities(caVariable)::trustManagers);
     }
     return http.build();
   }
@@ -89,7 +84,14 @@ final class AwsEnvironmentConfig {
     var standard = S3EndpointProvider.defaultProvider();
     return client.endpointProvider(request ->
         standard.resolveEndpoint(
-            request.toBuilder().forcePathStyle(request.endpoint() != null).build()));
+            request.toBuilder()
+                .forcePathStyle(request.endpoint() != null && !refusesPathStyle)
+                .build()));
+  }
+
+  /// Makes all clients put the bucket into the host name from now on.
+  void useVirtualHosts() {
+    refusesPathStyle = true;
   }
 
   private Optional<AwsCredentials> credentials() throws InvalidArgument {
@@ -108,35 +110,22 @@ final class AwsEnvironmentConfig {
   /// The SDK reads `http_proxy` itself, but not `https_proxy` for a plain HTTP proxy.
   private ProxyConfiguration proxy(boolean usesTls) throws InvalidArgument {
     var proxy = ProxyConfiguration.builder();
-    var variable = first("https_proxy", "HTTPS_PROXY");
-    if (usesTls && variable.isPresent()) {
-      try {
-        var url = new URI(variable.get());
-        proxy.endpoint(
-            new URI(url.getScheme(), null, url.getHost(), url.getPort(), null, null, null));
-        var user = Objects.requireNonNullElse(url.getUserInfo(), "").split(":", 2);
-        if (user.length == 2) {
-          proxy.username(user[0]).password(user[1]);
+    var variables = new ProxyVariables(environment);
+    try {
+      var tunnel = usesTls ? variables.proxyOf("https").orElse(null) : null;
+      if (tunnel != null) {
+        proxy.endpoint(tunnel.address());
+        if (!tunnel.user().isEmpty()) {
+          proxy.username(tunnel.user()).password(tunnel.password());
         }
-      } catch (URISyntaxException _) {
-        throw new InvalidArgument(
-            "https_proxy is not a URL; expected http://[USER:PASSWORD@]HOST:PORT");
       }
+    } catch (IllegalArgumentException e) {
+      throw new InvalidArgument(String.valueOf(e.getMessage()));
     }
-    first("no_proxy", "NO_PROXY")
-        .map(AwsEnvironmentConfig::hostPatterns)
-        .ifPresent(proxy::nonProxyHosts);
+    if (!variables.excludedHosts().isEmpty()) {
+      proxy.nonProxyHosts(variables.excludedHosts());
+    }
     return proxy.build();
-  }
-
-  /// As in curl, an entry of `no_proxy` also covers its subdomains. The SDK matches whole names
-  /// only.
-  private static Set<String> hostPatterns(String noProxy) {
-    return Stream.of(noProxy.split("[,\\s]+"))
-        .map(entry -> entry.replaceFirst("^\\*?\\.", ""))
-        .filter(entry -> entry.matches("[\\w.:*-]+"))
-        .map(entry -> "(.+[.])?" + entry.replace(".", "[.]").replace("*", ".+"))
-        .collect(Collectors.toSet());
   }
 
   private boolean usesTls() {
@@ -147,25 +136,19 @@ final class AwsEnvironmentConfig {
     return first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
   }
 
-  /// Trusts only the certificates of a variable's file; empty to use the system's trust store.
-  private Optional<TrustManagerFactory> trustManagers(String variable) throws InvalidArgument {
+  /// Those of a variable's file, or else of the system.
+  private TrustedAuthorities authorities(String variable) throws InvalidArgument {
     var file = environment.apply(variable);
-    if (file.isEmpty()) {
-      return Optional.empty();
-    }
-    try (var pem = new BufferedInputStream(Files.newInputStream(Path.of(file.get())))) {
-      var trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-      trusted.load(null, null);
-      for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
-        trusted.setCertificateEntry("authority-" + trusted.size(), certificate);
-      }
-      var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init(trusted);
-      return Optional.of(factory);
+    try {
+      return file.isEmpty()
+          ? TrustedAuthorities.system()
+          : TrustedAuthorities.of(Path.of(file.get()));
     } catch (IOException | GeneralSecurityException e) {
       throw new InvalidArgument(
-          "cannot read %s %s (%s); expected a PEM file of certificates"
-              .formatted(variable, file.get(), e));
+          file.isEmpty()
+              ? String.valueOf(e.getMessage())
+              : "cannot read %s %s (%s); expected a PEM file of certificates"
+                  .formatted(variable, file.get(), e));
     }
   }
 

@@ -14,7 +14,7 @@ record BucketUrl(String bucket, String prefix, @Nullable String endpoint) {
 
   private static final Pattern PATTERN =
       Pattern.compile(
-          "s3:(?:/|(https?://)?([\\w.:\\[\\]-]+))/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:/\\w[\\w.=+-]*){0,32})/?");
+          "s3:(?:/|(https?://)?([\\w.:\\[\\]-]+))/([A-Za-z0-9][\\w.-]{1,253}[A-Za-z0-9])((?:/(?!\\.\\.?(?:/|$))[^/@?#\\\\\\p{C}]+){0,32})/?");
 
   /// Parses a URL.
   ///
@@ -24,9 +24,9 @@ record BucketUrl(String bucket, String prefix, @Nullable String endpoint) {
     var parts = PATTERN.matcher(text);
     if (!parts.matches()) {
       throw new InvalidArgument(
-          "invalid bucket URL: expected s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX; BUCKET must have 3 to 63"
-              + " characters from [a-z0-9.-]; PREFIX may contain slashes, letters, digits and"
-              + " [_.=+-]; set the keys in the AWS_* variables");
+          "invalid bucket URL: expected s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX; BUCKET may"
+              + " contain letters, digits and [._-], and PREFIX anything but [@?#\\]; set the keys"
+              + " in the AWS_* variables");
     }
     var path = parts.group(4);
     var endpoint =

@@ -42,6 +42,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.retries.StandardRetryStrategy;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.DeleteObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
@@ -89,7 +90,16 @@ final class S3ObjectStore implements ObjectStore {
           "BadDigest",
           "XAmzContentSHA256Mismatch");
 
+  /// How Alibaba, Tencent, Huawei and Volcano Engine refuse a bucket's name in the path.
+  private static final Set<String> PATH_STYLE_REFUSALS =
+      Set.of(
+          "SecondLevelDomainForbidden",
+          "PathStyleDomainForbidden",
+          "VirtualHostDomainRequired",
+          "InvalidPathAccess");
+
   private final BucketUrl location;
+  private final AwsEnvironmentConfig variables;
   private final SdkHttpClient http;
   private final S3Client client;
   private final Duration timeout;
@@ -112,6 +122,7 @@ final class S3ObjectStore implements ObjectStore {
     this.outage = outage;
     cacheDirectory = variables.cacheDirectory();
     this.location = location;
+    this.variables = variables;
     this.timeout = timeout;
     parallelUploads = uploads.parallelUploads();
     var retries =
@@ -130,6 +141,7 @@ final class S3ObjectStore implements ObjectStore {
           builder
               .httpClient(http)
               // Content-MD5 is the one checksum that every S3 server verifies.
+              .addPlugin(LegacyMd5Plugin.create())
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
               .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
@@ -414,7 +426,7 @@ final class S3ObjectStore implements ObjectStore {
     Long failingSince = null;
     while (true) {
       try {
-        var response = request.get();
+        var response = inAcceptedStyle(request);
         outage.onAnswer(action);
         return response;
       } catch (NoSuchKeyException e) {
@@ -428,6 +440,18 @@ final class S3ObjectStore implements ObjectStore {
           throw e;
         }
       }
+    }
+  }
+
+  private <T> T inAcceptedStyle(Supplier<T> request) {
+    try {
+      return request.get();
+    } catch (S3Exception e) {
+      if (!PATH_STYLE_REFUSALS.contains(code(e))) {
+        throw e;
+      }
+      variables.useVirtualHosts();
+      return request.get();
     }
   }
 
@@ -586,7 +610,7 @@ final class S3ObjectStore implements ObjectStore {
                           .firstMatchingHeader("x-amz-bucket-region")
                           .orElse("the bucket's region")));
       case "InvalidObjectState" ->
-          new CommandFailed(message + "restore the object from archive storage first");
+          new Unsupported(message + "the object is intact, but archived; restore it first");
       case "" -> new CommandFailed(message + "check that AWS_ENDPOINT_URL points to an S3 server");
       default -> new CommandFailed(message + "see the provider's documentation for this error");
     };

@@ -8,8 +8,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.Cancelled;
 import io.lumeo.block.StorageException.CommandFailed;
 import io.lumeo.block.StorageException.InvalidArgument;
+import io.lumeo.common.text.EditedText;
 import io.lumeo.common.text.UndecodableTextException;
-import io.lumeo.common.text.Utf8Text;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -48,8 +48,19 @@ public final class RepositoryPassword {
     } catch (UndecodableTextException e) {
       throw new InvalidArgument(
           e.getMessage()
-              + "; for a repository of release 0.3.0, see 'Passwords that are not ASCII' in the manual");
+              + "; for an existing repository, see 'Passwords that are not ASCII' in the manual");
     }
+  }
+
+  /// Whether [#read] has a source.
+  public static boolean hasSource(
+      @Nullable Path file,
+      @Nullable String command,
+      Function<String, Optional<String>> environment) {
+    return file != null
+        || command != null
+        || Stream.of("RESTIC_PASSWORD_COMMAND", "RESTIC_PASSWORD_FILE", "RESTIC_PASSWORD")
+            .anyMatch(name -> environment.apply(name).isPresent());
   }
 
   /// Returns the passwords that release 0.3.0 may have derived from this one, because it decoded
@@ -118,7 +129,12 @@ public final class RepositoryPassword {
   /// Binary content is rejected: decoding would replace its bytes, and restic would derive another
   /// key.
   private static String decode(byte[] content, String source) throws InvalidArgument {
-    var password = Utf8Text.decode(content).orElse("").replaceFirst("^\\x{FEFF}", "").strip();
+    String password;
+    try {
+      password = EditedText.decode(Path.of("password"), content).strip();
+    } catch (IOException _) {
+      password = ""; // reported below, like other unusable content
+    }
     if (password.isEmpty() || content.length > MAX_BYTES) {
       throw new InvalidArgument("the %s is empty, too long, or not UTF-8 text".formatted(source));
     }

@@ -116,7 +116,7 @@ final class BackupFixture {
     var content = new byte[(int) snapshot.sizeBytes()];
     var all = List.of(new VolumeRange(0, content.length));
     SlotReader.read(
-        ranges -> host.open(snapshot.uuid(), ranges, false),
+        ranges -> host.data().open(snapshot.uuid(), ranges, false),
         all,
         new ImageLayout(content.length, (int) MIB),
         _ -> {},

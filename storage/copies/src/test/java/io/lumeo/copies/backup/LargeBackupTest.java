@@ -6,8 +6,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.storage.ForwardingDataAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.testing.ExternalTool;
@@ -110,44 +112,49 @@ class LargeBackupTest {
     }
 
     @Override
-    public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable) {
-      var sectors =
-          ranges.stream()
-              .flatMapToLong(range ->
-                  LongStream.iterate(range.offset(), at -> at < range.end(), at -> at + 512))
-              .toArray();
-      return new VolumeRangeChannel() {
+    public VolumeDataAccess data() {
+      return new ForwardingDataAccess(system) {
         @Override
-        public long sizeBytes() {
-          return 512L * sectors.length;
-        }
+        public VolumeRangeChannel open(String volume, List<VolumeRange> ranges, boolean writable) {
+          var sectors =
+              ranges.stream()
+                  .flatMapToLong(range ->
+                      LongStream.iterate(range.offset(), at -> at < range.end(), at -> at + 512))
+                  .toArray();
+          return new VolumeRangeChannel() {
+            @Override
+            public long sizeBytes() {
+              return 512L * sectors.length;
+            }
 
-        @Override
-        public ByteBuffer read(long position, int lengthBytes) {
-          var bytes = ByteBuffer.allocate(lengthBytes);
-          for (int at = 0; at < lengthBytes; at += 512) {
-            bytes.putLong(at, sectors[(int) ((position + at) / 512)] + 1);
-          }
-          return bytes;
-        }
+            @Override
+            public ByteBuffer read(long position, int lengthBytes) {
+              var bytes = ByteBuffer.allocate(lengthBytes);
+              for (int at = 0; at < lengthBytes; at += 512) {
+                bytes.putLong(at, sectors[(int) ((position + at) / 512)] + 1);
+              }
+              return bytes;
+            }
 
-        @Override
-        public void write(long position, ByteBuffer bytes) {
-          throw new UnsupportedOperationException();
-        }
+            @Override
+            public void write(long position, ByteBuffer bytes) {
+              throw new UnsupportedOperationException();
+            }
 
-        @Override
-        public void zero() {
-          throw new UnsupportedOperationException();
-        }
+            @Override
+            public void zero() {
+              throw new UnsupportedOperationException();
+            }
 
-        @Override
-        public byte[] digest() {
-          throw new UnsupportedOperationException();
-        }
+            @Override
+            public byte[] digest() {
+              throw new UnsupportedOperationException();
+            }
 
-        @Override
-        public void close() {}
+            @Override
+            public void close() {}
+          };
+        }
       };
     }
   }

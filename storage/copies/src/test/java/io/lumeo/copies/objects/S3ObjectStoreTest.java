@@ -199,6 +199,42 @@ endpoint_url = %s
   }
 
   @Test
+  void aServerThatRefusesPathStyleGetsTheBucketInItsHostName() throws Exception {
+    answers.addAll(
+        List.of(error(403, "SecondLevelDomainForbidden"), new ScriptedResponse(200, "x")));
+    assertThat(store.get("k", 1).orElseThrow()).containsExactly('x');
+
+    variables.put("AWS_ENDPOINT_URL", "https://storage.example");
+    assertThat(hostOf("backups")).isEqualTo("backups.storage.example");
+  }
+
+  @Test
+  void aRetentionRequestHasAContentMd5() throws StorageException {
+    var md5 = new CopyOnWriteArrayList<String>();
+    server.createContext(
+        "/backups/a+b/k",
+        exchange -> {
+          md5.addAll(exchange.getRequestHeaders().getOrDefault("Content-MD5", List.of()));
+          answer(exchange);
+        });
+    var version =
+        "<ListVersionsResult><IsTruncated>false</IsTruncated><Version><Key>a+b/k</Key><VersionId>1</VersionId><Size>7</Size><LastModified>%s</LastModified></Version></ListVersionsResult>";
+    answers.addAll(
+        List.of(new ScriptedResponse(200, version.formatted(NOW)), new ScriptedResponse(200, "")));
+
+    store.retainer(new ObjectLockRequest(ObjectLockRequest.Mode.GOVERNANCE, NOW)).retain("k");
+
+    assertThat(md5).hasSize(1);
+  }
+
+  @Test
+  void anArchivedObjectIsNotTakenForDamage() {
+    answers.add(error(403, "InvalidObjectState"));
+
+    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(StorageException.Unsupported.class);
+  }
+
+  @Test
   void anUnreachableEndpointGetsAClearError() {
     server.stop(0);
 

@@ -1,6 +1,8 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import org.jspecify.annotations.Nullable;
 
 /// A range of a thin volume, and its position in the pool's data. Volumes share data if they map it
@@ -9,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 /// @param generation differs for each allocation of the position, and guarantees that the data is
 ///   never written during that allocation; null if it may be overwritten in place
 public record MappedRange(
-    long offset, long lengthBytes, long dataOffset, @OmitIfNull @Nullable Long generation) {
+    long offset,
+    long lengthBytes,
+    long dataOffset,
+    @JsonInclude(NON_NULL) @Nullable Long generation) {
   /// Every data block size is a multiple of this.
   public static final int UNIT_BYTES = 64 << 10;
 

@@ -42,7 +42,7 @@ public record VolumeDamage(VolumeRange range, @Nullable String lostWith) {
 
   /// The ranges, merged and in ascending order.
   public static List<VolumeRange> ranges(List<VolumeDamage> damage) {
-    return damage.stream().map(one -> List.of(one.range)).reduce(List.of(), VolumeRange::union);
+    return VolumeRange.normalize(damage.stream().map(VolumeDamage::range).toList(), Long.MAX_VALUE);
   }
 
   /// Checks that reading a volume returns no wrong data. An unreadable range fails by itself, and

@@ -42,9 +42,7 @@ public record VolumeRange(long offset, long lengthBytes) {
     return units * unitBytes;
   }
 
-  /// Sorts the extents, merges neighbors and clips them to the volume's size.
-  ///
-  /// @param extents which do not overlap
+  /// Sorts the extents, merges those that touch or overlap, and clips them to the volume's size.
   public static List<VolumeRange> normalize(List<VolumeRange> extents, long volumeBytes) {
     var merged = new ArrayList<VolumeRange>();
     for (var next : extents.stream().sorted((a, b) -> Long.compare(a.offset, b.offset)).toList()) {
@@ -53,8 +51,9 @@ public record VolumeRange(long offset, long lengthBytes) {
         break;
       }
       long end = Math.min(next.end(), volumeBytes);
-      if (last != null && last.end() == next.offset) {
-        merged.set(merged.size() - 1, new VolumeRange(last.offset, end - last.offset));
+      if (last != null && last.end() >= next.offset) {
+        long lengthBytes = Math.max(end, last.end()) - last.offset;
+        merged.set(merged.size() - 1, new VolumeRange(last.offset, lengthBytes));
       } else {
         merged.add(new VolumeRange(next.offset, end - next.offset));
       }
@@ -91,7 +90,7 @@ public record VolumeRange(long offset, long lengthBytes) {
   /// The ranges that are in either list. Each is in ascending order and free of overlaps.
   public static List<VolumeRange> union(List<VolumeRange> first, List<VolumeRange> second) {
     var all = new ArrayList<>(first);
-    all.addAll(subtract(second, first));
+    all.addAll(second);
     return normalize(all, Long.MAX_VALUE);
   }
 

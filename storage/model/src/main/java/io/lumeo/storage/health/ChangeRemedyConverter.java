@@ -96,7 +96,7 @@ public record ChangeRemedyConverter(Inventory inventory, String system) {
           remedyFor(
                   isSnapshot(volume) ? RemedyAction.TRASH_SNAPSHOT : RemedyAction.TRASH_VOLUME,
                   volume)
-              .withArgument("time", UnitFormat.format(time))
+              .withArgument("time", UnitFormat.formatRetention(time))
               .withArgument("seconds", time.toSeconds());
       case Change.Trim(var volume) -> remedyFor(RemedyAction.TRIM_VOLUME, volume);
       case Change.Delete(var volume, _)

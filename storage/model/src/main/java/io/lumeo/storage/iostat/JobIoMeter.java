@@ -2,8 +2,12 @@ package io.lumeo.storage.iostat;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.stats.IoCounters;
+import io.lumeo.storage.ForwardingDataAccess;
+import io.lumeo.storage.ForwardingScrubAccess;
 import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.ScrubAccess;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.VolumeDataAccess;
 import io.lumeo.storage.content.ForwardingRangeChannel;
 import io.lumeo.storage.content.VerifiedStep;
 import io.lumeo.storage.content.VolumeRange;
@@ -88,22 +92,33 @@ public final class JobIoMeter implements AutoCloseable {
     }
 
     @Override
-    public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
-        throws StorageException {
-      return new MeteredChannel(system.data().open(volume, extents, writable));
+    public VolumeDataAccess data() {
+      return new ForwardingDataAccess(system) {
+        @Override
+        public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
+            throws StorageException {
+          return new MeteredChannel(system.data().open(volume, extents, writable));
+        }
+      };
     }
 
     @Override
-    public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
-        throws StorageException {
-      return system.scrub().checksums(volume, ranges, unitBytes, JobIoMeter.this::addRead);
-    }
+    public ScrubAccess scrub() {
+      return new ForwardingScrubAccess(system) {
+        @Override
+        public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+            throws StorageException {
+          return system.scrub().checksums(volume, ranges, unitBytes, JobIoMeter.this::addRead);
+        }
 
-    @Override
-    public VerifiedStep verify(String pool, long offset, long maxBytes) throws StorageException {
-      var step = system.scrub().verify(pool, offset, maxBytes);
-      addRead(step.readBytes());
-      return step;
+        @Override
+        public VerifiedStep verify(String pool, long offset, long maxBytes)
+            throws StorageException {
+          var step = system.scrub().verify(pool, offset, maxBytes);
+          addRead(step.readBytes());
+          return step;
+        }
+      };
     }
   }
 

@@ -46,8 +46,13 @@ public final class Timeline<T> {
   /// Orders the snapshots of one volume.
   public static Timeline<Volume> ofSnapshots(Collection<Volume> snapshots) {
     boolean haveOneKind = snapshots.stream().map(Volume::kind).distinct().count() == 1;
+    // Dates have whole seconds. Copies with the same date were made in the order of their
+    // snapshots.
+    Comparator<Volume> byArrival =
+        Comparator.comparingLong(
+            one -> Objects.requireNonNullElse(one.attributes().sequence(), 0L));
     return of(
-        snapshots.stream().sorted(Comparator.comparing(Volume::name)).toList(),
+        snapshots.stream().sorted(byArrival.thenComparing(Volume::name)).toList(),
         one -> sequenceOf(one).filter(_ -> haveOneKind),
         one -> Objects.requireNonNullElse(one.createdAt(), Instant.EPOCH));
   }

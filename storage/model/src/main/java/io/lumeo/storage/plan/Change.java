@@ -1,18 +1,17 @@
 package io.lumeo.storage.plan;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.FormerSubtypes;
-import io.lumeo.common.json.JsonFields;
-import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.common.json.JsonTypes;
 import io.lumeo.problem.Message;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.property.FormerPropertyChange;
 import io.lumeo.storage.property.Property;
-import io.lumeo.storage.property.PropertyForms;
 import io.lumeo.storage.property.PropertyValues;
 import io.lumeo.storage.property.VolumeSettings;
 import java.time.Duration;
@@ -25,11 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A requested change to storage. Volumes and pools are named by uuid. All sizes are bytes. A
 /// system that needs whole units rounds them up, and its plan says so.
-@FormerSubtypes(FormerPropertyChange.class)
 public sealed interface Change {
   /// The kind of change: `extend-volume`.
   default String kind() {
-    return JsonRecordMapper.typeName(getClass()).orElseThrow();
+    return JsonTypes.typeName(getClass()).orElseThrow();
   }
 
   /// How the change is audited, and which capabilities it requires.
@@ -130,8 +128,8 @@ public sealed interface Change {
       String name,
       boolean active,
       SortedSet<String> tags,
-      @JsonFields(PropertyForms.Created.class) VolumeSettings settings,
-      @OmitIfNull @Nullable String uuid)
+      @JsonUnwrapped VolumeSettings settings,
+      @JsonInclude(NON_NULL) @Nullable String uuid)
       implements Change {
     /// A clone with a new UUID and no settings of its own.
     public CreateClone(String source, String name, boolean active, SortedSet<String> tags) {
@@ -173,7 +171,7 @@ public sealed interface Change {
       SortedSet<String> tags,
       @Nullable String keyFile,
       @Nullable String externalOrigin,
-      @JsonFields(PropertyForms.Created.class) VolumeSettings settings)
+      @JsonUnwrapped VolumeSettings settings)
       implements Change {
     /// An unencrypted volume with the default settings.
     public CreateVolume(String pool, String name, long sizeBytes, SortedSet<String> tags) {
@@ -288,10 +286,7 @@ public sealed interface Change {
   /// Sets properties of a volume or pool. None is set unless all are valid.
   ///
   /// @param target the UUID of the volume or pool
-  record SetProperties(
-      Property.Scope scope,
-      String target,
-      @JsonFields(PropertyForms.Plain.class) PropertyValues properties)
+  record SetProperties(Property.Scope scope, String target, PropertyValues properties)
       implements Change {
     /// Sets one property.
     public static <T> SetProperties of(String target, Property<T> property, T value) {

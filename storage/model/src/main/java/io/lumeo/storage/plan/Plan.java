@@ -1,8 +1,10 @@
 package io.lumeo.storage.plan;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.StorageException.NotFound;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Message;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param notes information for the user, such as rounding, irreversible steps or delays
 /// @param warnings risks that a safety check found without rejecting the change
 /// @param messages the titles, effects, notes and warnings with their templates, in any order; null
-///   in a journal, and from a server of release 0.3.0
+///   in a journal
 @RecordBuilder
 public record Plan(
     String id,
@@ -33,7 +35,7 @@ public record Plan(
     List<String> expected,
     List<String> notes,
     List<String> warnings,
-    @OmitIfNull @Nullable List<Message> messages)
+    @JsonInclude(NON_NULL) @Nullable List<Message> messages)
     implements PlanRecordBuilder.With {
 
   /// A plan without warnings and messages.

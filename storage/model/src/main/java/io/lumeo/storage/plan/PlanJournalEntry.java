@@ -3,7 +3,6 @@ package io.lumeo.storage.plan;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.json.JsonRecordReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,9 +18,9 @@ import java.util.Map;
 public record PlanJournalEntry<S>(
     ExecutablePlan<S> draft, Instant begunAt, List<StepState> states, String ending) {
 
-  /// The file format version. Increment it if earlier releases would misread an entry. Their own
-  /// entries must stay readable, so the records change only by optional fields and former subtypes.
-  private static final int VERSION = 3;
+  /// The file format version. Any change but an optional field needs a new one, and a class such as
+  /// [PlanJournalV3] that converts the entries of earlier releases.
+  private static final int VERSION = 4;
 
   /// A step's state, journaled before it starts and after its result is seen.
   public enum StepState {
@@ -37,8 +36,8 @@ public record PlanJournalEntry<S>(
     states = List.copyOf(states);
   }
 
-  /// Creates the entry of a plan that is about to start. It omits the plan's messages, which
-  /// release 0.3.0 on another machine could not read.
+  /// Creates the entry of a plan that is about to start. It omits the plan's messages, whose
+  /// templates another release may not have.
   public static <S> PlanJournalEntry<S> begin(ExecutablePlan<S> draft, Instant now) {
     var states = Collections.nCopies(draft.steps().size(), StepState.WAITING);
     var stored =
@@ -63,9 +62,11 @@ public record PlanJournalEntry<S>(
           "it has version %d, which is newer than %d; finish the plan with the Lumeo version that started it"
               .formatted(version, VERSION));
     }
-    var entry =
-        (PlanJournalEntry<S>)
-            new JsonRecordReader(true, step).readObject(fields, PlanJournalEntry.class);
+    if (version < VERSION) {
+      PlanJournalV3.upgrade(fields);
+    }
+    PlanJournalEntry<S> entry =
+        JsonRecordMapper.fromStoredTree(fields, PlanJournalEntry.class, step);
     if (!PlanId.isValid(entry.id())) { // it becomes the name of a file
       throw new InvalidJsonException("'%s' is not a plan id".formatted(entry.id()));
     }

@@ -2,7 +2,6 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.problem.Message;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.property.FormerPropertyChange;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
@@ -67,7 +66,7 @@ public record PlanView(
     return new PlanView(
         plan.id(),
         plan.system(),
-        FormerPropertyChange.describeKind(plan.change()),
+        plan.change().kind(),
         plan.pool(),
         plan.sequence(),
         dryRun,

@@ -115,7 +115,7 @@ public sealed interface AutoExtend {
     }
     var maximum =
         Optional.ofNullable(parts.get("max"))
-            .map(size -> size.equals("none") ? UNLIMITED : UnitFormat.parseSizeArgument(size))
+            .map(size -> size.equals("none") ? UNLIMITED : UnitFormat.parseSize(size))
             .orElse(null);
     if (maximum != null && parts.size() == 1) {
       return Optional.of(new UpTo(maximum));
@@ -123,7 +123,7 @@ public sealed interface AutoExtend {
     return Optional.of(
         step.endsWith("%")
             ? new ByPercent(at.orElse(DEFAULT_THRESHOLD_PERCENT), percent(step), maximum)
-            : new BySize(at.orElse(null), UnitFormat.parseSizeArgument(step), maximum));
+            : new BySize(at.orElse(null), UnitFormat.parseSize(step), maximum));
   }
 
   /// Formats the setting: `at:80%,step:20%,max:1T`.

@@ -1,9 +1,12 @@
 package io.lumeo.storage.property;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Message;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// The declaration of a property, and the typed key of its value. [PropertyTable] has all of them.
 ///
@@ -108,6 +111,13 @@ public record Property<T>(
     }
   }
 
+  /// Returns null for a property of a later release.
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  static @Nullable Property<?> named(String name) {
+    return PropertyTable.find(name).orElse(null);
+  }
+
+  @JsonValue
   @Override
   public String toString() {
     return name;

@@ -69,11 +69,13 @@ public sealed interface PropertyType<T> {
       var text = given.toString();
       if (!zero.isEmpty() && text.equals(zero)) {
         return 0L;
-      } else if (unit == Unit.BYTES || unit == Unit.BYTES_PER_SECOND) {
-        return UnitFormat.parseSizeArgument(text);
+      } else if (unit == Unit.BYTES) {
+        return UnitFormat.parseSize(text);
+      } else if (unit == Unit.BYTES_PER_SECOND) {
+        return UnitFormat.parseRate(text);
       } else if (text.matches("[0-9]{1,18}")) {
         return Long.valueOf(text);
-      } else if (unit == Unit.SECONDS && text.matches("([0-9]{1,9}[smhd]){1,4}")) {
+      } else if (unit == Unit.SECONDS && !text.endsWith("ms")) {
         return UnitFormat.parseDuration(text).toSeconds();
       }
       throw malformed(given, this);

@@ -1,5 +1,7 @@
 package io.lumeo.storage.property;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException.InvalidArgument;
 import io.lumeo.common.text.HumanFormat;
@@ -27,6 +29,23 @@ public final class PropertyValues {
     this.values = Collections.unmodifiableSortedMap(values);
   }
 
+  @JsonCreator
+  static PropertyValues none() {
+    return NONE;
+  }
+
+  /// Reads [#toJson()]. The plan of a change checks the ranges and the scope.
+  ///
+  /// @throws IllegalArgumentException if a name is unknown, or a value is malformed
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  public static PropertyValues fromJson(Map<String, Object> json) {
+    try {
+      return read(PropertyTable.all(), json);
+    } catch (InvalidArgument e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+  }
+
   /// One value.
   public static <T> PropertyValues of(Property<T> property, T value) {
     return NONE.with(property, value);
@@ -43,7 +62,8 @@ public final class PropertyValues {
   }
 
   /// Like [#parse], but leaves the ranges to [#check].
-  static PropertyValues read(List<Property<?>> known, Map<String, ?> given) throws InvalidArgument {
+  private static PropertyValues read(List<Property<?>> known, Map<String, ?> given)
+      throws InvalidArgument {
     var values = new TreeMap<>(NONE.values);
     for (var entry : given.entrySet()) {
       var property = PropertyTable.named(entry.getKey(), known);
@@ -153,6 +173,7 @@ public final class PropertyValues {
   }
 
   /// The JSON forms of these values, by name.
+  @JsonValue
   public Map<String, Object> toJson() {
     var json = new LinkedHashMap<String, Object>();
     values.keySet().forEach(property -> json.put(property.name(), toJson(property)));

@@ -47,9 +47,9 @@ class PlanJournalTest {
       quoteCharacter = '^',
       textBlock =
           """
-          "version" : 3          | "version" : 4     | it has version 4
-          "version" : 3          | "other" : 3       | it is not a Lumeo journal
-          "version" : 3          | "version          | the file is not JSON
+          "version" : 4          | "version" : 5     | it has version 5
+          "version" : 4          | "other" : 4       | it is not a Lumeo journal
+          "version" : 4          | "version          | the file is not JSON
           "trim"                 | "java.io.File"    | unknown type 'java.io.File'
           "requires" : [ ],      | ^^                | field 'requires' is missing
           "waiting"              | ^^                | step states differ

@@ -10,7 +10,6 @@ import io.lumeo.cluster.master.repair.ReplicaReportManager;
 import io.lumeo.cluster.master.repair.SpaceScanScheduler;
 import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
@@ -19,6 +18,7 @@ import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -93,7 +93,7 @@ public final class AdminRequestHandler {
               new ClusterMetadataCommand.SetProfile(
                   replay ? SpaceAccountingProfile.REPLAY : SpaceAccountingProfile.STRICT));
       case ClusterAdminRequest.ScrubNode(var node, var action) -> scrub(node, action);
-      case ClusterAdminRequest.SetMode(var node, var mode) -> membership.setMode(node, mode);
+      case ClusterAdminRequest.SetMode(var node, var mode) -> membership.setModeIfSafe(node, mode);
       case ClusterAdminRequest.RemoveNode(var node) -> membership.removeNode(node);
       case ClusterAdminRequest.AddMaster(var member) -> membership.addMaster(member);
       case ClusterAdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);

@@ -32,6 +32,7 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -122,7 +123,8 @@ public final class ClusterStatusBuilder {
     problems.addAll(leader.blockedWrites().problems());
     checkMemory();
     FileSpacePolicy.problem(state).ifPresent(problems::add);
-    var needed = state.nodesNeededForWrites();
+    var needed = new HashSet<>(state.nodesNeededForWrites());
+    needed.addAll(state.nodesNeededBesideMaintenance());
     datanodes.replaceAll(it ->
         needed.contains(it.status().node())
             ? new ClusterStatus.DatanodeInfo(

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.lease;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.TermScheduler;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,7 +1,6 @@
 package io.lumeo.cluster.master.lease;
 
 import io.lumeo.cluster.master.replica.ExtentCloser;
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
@@ -11,6 +10,7 @@ import io.lumeo.cluster.metadata.LeaseHolder;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;

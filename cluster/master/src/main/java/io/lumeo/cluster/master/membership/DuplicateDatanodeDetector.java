@@ -2,12 +2,12 @@ package io.lumeo.cluster.master.membership;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;

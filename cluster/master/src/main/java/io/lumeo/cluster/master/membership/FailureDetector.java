@@ -1,10 +1,10 @@
 package io.lumeo.cluster.master.membership;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.master.term.MovingAverage;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStats;

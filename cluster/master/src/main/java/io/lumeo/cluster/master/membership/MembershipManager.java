@@ -2,12 +2,12 @@ package io.lumeo.cluster.master.membership;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -32,6 +32,14 @@ public final class MembershipManager {
     this.gatewayRegistry = gatewayRegistry;
   }
 
+  /// Refuses a mode that would block writes, or a decommission that could not finish.
+  public CompletableFuture<Ack> setModeIfSafe(String node, NodeMode mode) {
+    var refusal = term.state().modeRefusal(node, mode);
+    return refusal.isPresent()
+        ? ClusterException.failure(Code.REFUSED, refusal.get())
+        : setMode(node, mode);
+  }
+
   public CompletableFuture<Ack> setMode(String node, NodeMode mode) {
     return logOnSuccess(
         term.commit(new ClusterMetadataCommand.SetMode(node, mode)),
@@ -39,8 +47,15 @@ public final class MembershipManager {
   }
 
   public CompletableFuture<Ack> removeNode(String node) {
-    if (term.state().node(node).isEmpty() && gatewayRegistry.remove(node)) {
-      return ClusterFutures.done();
+    if (term.state().node(node).isEmpty()) {
+      boolean wasHeard = gatewayRegistry.remove(node);
+      if (term.state().gateways().containsKey(node)) {
+        return logOnSuccess(
+            term.commit(new ClusterMetadataCommand.RemoveNode(node)),
+            "gateway " + node + " was removed");
+      } else if (wasHeard) {
+        return ClusterFutures.done();
+      }
     }
     var ping = term.callDatanode(node, new DatanodeRequest.Ping(null), term.timings().heartbeat());
     return ClusterFutures.recover(ping.thenApply(_ -> true), _ -> completedFuture(false))

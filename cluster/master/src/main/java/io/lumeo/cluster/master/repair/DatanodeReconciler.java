@@ -1,11 +1,11 @@
 package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.replica.ReplicaHealthCheck;
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
@@ -9,6 +8,7 @@ import io.lumeo.cluster.metadata.ReplicaMove;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -1,12 +1,12 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand.ReplicaUsage;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand.ReportDatanode;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReportPage;
 import io.lumeo.cluster.protocol.ReplicaState;

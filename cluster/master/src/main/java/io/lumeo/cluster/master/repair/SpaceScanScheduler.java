@@ -1,9 +1,9 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import java.util.concurrent.CompletableFuture;
 
 /// Schedules the space scan: periodically when it has work to do, and on request. Each period also

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.master.replica;
 
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger;

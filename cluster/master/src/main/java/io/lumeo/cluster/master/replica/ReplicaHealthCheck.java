@@ -1,8 +1,8 @@
 package io.lumeo.cluster.master.replica;
 
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.List;

@@ -3,7 +3,6 @@ package io.lumeo.cluster.master.restore;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
-import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
@@ -11,6 +10,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.problem.Problem;
 import java.lang.System.Logger;

@@ -3,6 +3,7 @@ package io.lumeo.cluster.master.term;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 

@@ -2,6 +2,7 @@ package io.lumeo.cluster.master.term;
 
 import io.lumeo.cluster.metadata.ClusterMetadataCommand.ActivateProtocol;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFutures;
 import java.util.concurrent.CompletableFuture;
 
 /// Proposes [ActivateProtocol] in a new cluster, and in one whose data is older than protocol 1.3.

@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.VolumeLease;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
 import java.io.IOException;
@@ -35,12 +36,16 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /// The codec for the heap's part of the masters' state. A header is followed by datanodes, extents,
-/// volumes, leases, tokens, enrolled peers, recent changes and stale lineages, each as a count
-/// followed by rows. It uses [RaftSnapshotFrameCodec], and never splits a row across frames.
+/// volumes, leases, tokens, enrolled peers, recent changes, stale lineages and gateways, each as a
+/// count followed by rows. It uses [RaftSnapshotFrameCodec], and never splits a row across frames.
 /// Indexes and reference counts are recomputed on load.
 public final class MasterStateSnapshotCodec {
   private static final String MAGIC = "lumeofs-state";
-  private static final int FORMAT = 5;
+  private static final int FORMAT = 6;
+
+  /// That of releases 0.3.0 and 0.4.0. It is written while a master of theirs may have to read it:
+  /// no gateway is recorded until all are upgraded.
+  private static final int FORMAT_WITHOUT_GATEWAYS = 5;
 
   /// That of release 0.2.0.
   private static final int FORMAT_WITHOUT_HOLDERS = 4;
@@ -84,7 +89,7 @@ public final class MasterStateSnapshotCodec {
     }
 
     void run() throws IOException {
-      out.text(MAGIC).number(FORMAT);
+      out.text(MAGIC).number(tables.gateways.isEmpty() ? FORMAT_WITHOUT_GATEWAYS : FORMAT);
       out.number(tables.geometry.blockBytes()).number(tables.geometry.extentBlocks());
       out.number(tables.commandIndex).number(tables.lastPid).constant(tables.profile);
       out.flag(tables.repair.rebalancing()).number(tables.repair.bytesPerSecond());
@@ -98,6 +103,9 @@ public final class MasterStateSnapshotCodec {
       writeRows(
           tables.recentChanges.entrySet(), each -> out.text(each.getKey()).number(each.getValue()));
       writeRows(tables.staleLineages, this::writeLineage);
+      if (!tables.gateways.isEmpty()) {
+        writeRows(tables.gateways.values(), out::json);
+      }
       BackupLogEntryCodec.write(out, tables);
       out.number(tables.backups.loadAttempt);
       out.flag(tables.files.isProtocolActivated).flag(tables.files.isMarkingTrash);
@@ -207,6 +215,9 @@ public final class MasterStateSnapshotCodec {
       readRows(this::readPeer);
       readRows(() -> tables.recentChanges.put(in.text(), in.number()));
       readRows(() -> tables.staleLineages.add(readLineage()));
+      if (format > FORMAT_WITHOUT_GATEWAYS) {
+        readRows(this::readGateway);
+      }
       BackupLogEntryCodec.read(in, tables);
       tables.backups.loadAttempt = tables.isMigrated ? 0 : in.number();
       if (format > FORMAT_WITHOUT_HOLDERS) {
@@ -325,6 +336,11 @@ public final class MasterStateSnapshotCodec {
       var extent = tables.extents.require(in.number());
       extent.adjustRefCount(volume, 1);
       return extent;
+    }
+
+    private void readGateway() {
+      var gateway = in.json(ClusterStatus.GatewayInfo.class);
+      tables.gateways.put(gateway.node(), gateway);
     }
 
     private void readLease() {

@@ -94,7 +94,7 @@ public final class ProtocolRecordCodec {
 
   static BinaryEncoder write(BinaryEncoder out, VolumeHolders holders) {
     return out.number(holders.version())
-        .list(holders.entries(), holder -> out.text(holder.toProxy().encode()));
+        .list(holders.entries(), holder -> out.text(holder.serialized().encode()));
   }
 
   static VolumeHolders readHolders(BinaryDecoder in) {

@@ -73,6 +73,8 @@ public final class ClusterMetadataCommandDispatcher {
           execute(() -> new MembershipCommandHandler(tables).setLiveness(c));
       case ClusterMetadataCommand.SetMode c ->
           execute(() -> new MembershipCommandHandler(tables).setMode(c));
+      case ClusterMetadataCommand.RecordGateway c ->
+          execute(() -> tables.gateways.put(c.gateway().node(), c.gateway()));
       case ClusterMetadataCommand.RemoveNode c ->
           execute(() -> new MembershipCommandHandler(tables).remove(c));
       case ClusterMetadataCommand.AddToken c ->

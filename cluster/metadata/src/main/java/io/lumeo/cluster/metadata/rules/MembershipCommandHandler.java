@@ -75,11 +75,15 @@ public final class MembershipCommandHandler {
     }
   }
 
-  /// Removes a datanode.
+  /// Removes a datanode or a gateway.
   ///
   /// @throws ClusterException `NOT_FOUND` if it does not exist, `REFUSED` if it holds the only
   ///   replica of an extent, `BUSY` if it holds a current replica of an active extent
   public void remove(ClusterMetadataCommand.RemoveNode command) throws ClusterException {
+    if (!tables.nodes.containsKey(command.node())
+        && tables.gateways.remove(command.node()) != null) {
+      return;
+    }
     var node = tables.node(command.node());
     var replicaHandler = new ReplicaCommandHandler(tables);
     var extents = tables.rows(node.located);

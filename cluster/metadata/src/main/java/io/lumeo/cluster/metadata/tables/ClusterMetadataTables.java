@@ -14,6 +14,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.problem.RemedyAction;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,6 +47,8 @@ public final class ClusterMetadataTables {
   public final TreeMap<String, ClusterVolumeRow> volumes = new TreeMap<>();
   public final TreeMap<String, LeaseHolder> leases = new TreeMap<>();
   public final TreeMap<String, DatanodeRow> nodes = new TreeMap<>();
+
+  public final TreeMap<String, ClusterStatus.GatewayInfo> gateways = new TreeMap<>();
   public final TreeMap<String, JoinTokenRow> tokens = new TreeMap<>();
 
   /// The uuids of the volumes and snapshots that are not hidden.

@@ -1,6 +1,8 @@
 package io.lumeo.cluster.protocol.files;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +24,7 @@ public record DirectoryStorageRule(
     Duration keepVersions,
     Duration keepTrash,
     RedundancyPolicy redundancy,
-    @OmitIfNull @Nullable List<Setting> inherits) {
+    @JsonInclude(NON_NULL) @Nullable List<Setting> inherits) {
   /// The parts of a rule that can be inherited.
   public enum Setting {
     KEEP_VERSIONS,

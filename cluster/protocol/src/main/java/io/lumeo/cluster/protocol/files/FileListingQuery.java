@@ -1,6 +1,8 @@
 package io.lumeo.cluster.protocol.files;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import org.jspecify.annotations.Nullable;
 
 /// A query for a page of files. Paths are sorted in UTF-8 byte order, and the versions of a path
@@ -20,7 +22,7 @@ public record FileListingQuery(
     String after,
     long afterVersion,
     int limit,
-    @OmitIfNull @Nullable Boolean withoutTrash) {
+    @JsonInclude(NON_NULL) @Nullable Boolean withoutTrash) {
   public static final int MAX_LIMIT = 1000;
 
   /// The set of versions to list.

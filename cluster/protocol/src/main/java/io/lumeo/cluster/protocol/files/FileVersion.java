@@ -1,7 +1,9 @@
 package io.lumeo.cluster.protocol.files;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.common.json.OmitIfNull;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.SortedMap;
@@ -25,7 +27,7 @@ public record FileVersion(
     SortedMap<String, String> metadata,
     boolean deleteMarker,
     boolean latest,
-    @OmitIfNull @Nullable Boolean trashed)
+    @JsonInclude(NON_NULL) @Nullable Boolean trashed)
     implements FileVersionRecordBuilder.With {
   /// The maximum length of a path in UTF-8.
   public static final int MAX_PATH_BYTES = 1024;

@@ -1,7 +1,9 @@
 package io.lumeo.cluster.protocol.files;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.cluster.protocol.ReplicaCounts;
-import io.lumeo.common.json.OmitIfNull;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record RedundancyPolicy(
     int replicas,
     @Nullable ErasureCoding erasureCoding,
-    @OmitIfNull @Nullable Integer minReplicas) {
+    @JsonInclude(NON_NULL) @Nullable Integer minReplicas) {
   public static final RedundancyPolicy DEFAULT =
       new RedundancyPolicy(ReplicaCounts.DEFAULT.replicas(), null);
 

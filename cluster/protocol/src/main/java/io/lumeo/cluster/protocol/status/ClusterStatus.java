@@ -1,11 +1,13 @@
 package io.lumeo.cluster.protocol.status;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.SoftwareVersion;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
@@ -123,7 +125,7 @@ public record ClusterStatus(
   /// The status of a datanode.
   ///
   /// @param safeToStop whether every extent has a current replica on another datanode that is up,
-  ///   and no degraded volume that is in use needs this one for its minimum
+  ///   and no volume needs this one for its minimum, also without the nodes in maintenance
   /// @param remainingExtents the extents that a decommission has yet to move
   public record DatanodeInfo(
       DatanodeStatus status,
@@ -146,7 +148,7 @@ public record ClusterStatus(
       boolean up,
       int volumes,
       @Nullable NbdTlsListener tls,
-      @OmitIfNull @Nullable String s3) {}
+      @JsonInclude(NON_NULL) @Nullable String s3) {}
 
   /// The space usage of one datanode or of the cluster.
   ///

@@ -1,6 +1,8 @@
 package io.lumeo.cluster.protocol.status;
 
-import io.lumeo.common.json.OmitIfNull;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +27,7 @@ public record DatanodeStats(
     long readWaitMicros,
     long writeWaitMicros,
     long roundTripMicros,
-    @OmitIfNull @Nullable Boolean throttled)
+    @JsonInclude(NON_NULL) @Nullable Boolean throttled)
     implements DatanodeStatsRecordBuilder.With {
   /// Creates the statistics of a datanode that does not throttle writers.
   public DatanodeStats(

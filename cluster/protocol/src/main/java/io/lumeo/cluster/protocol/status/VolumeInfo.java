@@ -1,8 +1,10 @@
 package io.lumeo.cluster.protocol.status;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -39,8 +41,8 @@ public record VolumeInfo(
     long debtBytes,
     @Nullable String gateway,
     int fewestReplicas,
-    @OmitIfNull @Nullable VolumeHolders holders,
-    @OmitIfNull @Nullable TierShare tier)
+    @JsonInclude(NON_NULL) @Nullable VolumeHolders holders,
+    @JsonInclude(NON_NULL) @Nullable TierShare tier)
     implements VolumeInfoRecordBuilder.With {
 
   /// The part of a volume's data that is in a performance tier. Both sizes include all replicas,

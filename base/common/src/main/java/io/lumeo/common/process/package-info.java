@@ -1,0 +1,2 @@
+/// This process: its identity, its clocks, and the progress of its threads.
+package io.lumeo.common.process;

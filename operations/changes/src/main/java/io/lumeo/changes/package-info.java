@@ -1,0 +1,7 @@
+/// The pipeline that admits, applies and audits every change.
+///
+/// Start with [ChangeService].
+@NullMarked
+package io.lumeo.changes;
+
+import org.jspecify.annotations.NullMarked;
