@@ -312,6 +312,16 @@ groups:
           summary: "A mirror of a volume is missing or out of sync: {{ $labels.object }} on {{ $labels.host }}"
           description: "One more failure loses all data on the volume."
           next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
+      - alert: VolumeAtQuota
+        expr: "lumeo_problem{code=\"volume-at-quota\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A volume has reached its quota: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Writes that need new space fail."
+          next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: ArrayDegraded
         expr: "lumeo_problem{code=\"array-degraded\"} >= 1"
         for: "120s"
@@ -808,6 +818,16 @@ groups:
         annotations:
           summary: "An attached volume is not supervised: {{ $labels.object }} on {{ $labels.host }}"
           description: "Its I/O continues, but would hang after a restart of its server."
+          next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
+      - alert: ShareFailed
+        expr: "lumeo_problem{code=\"share-failed\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A share does not work: {{ $labels.object }} on {{ $labels.host }}"
+          description: "The volume is mounted, but its clients cannot reach it or its snapshots."
           next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: SwapOnVolume
         expr: "lumeo_problem{code=\"swap-on-volume\"} >= 1"
