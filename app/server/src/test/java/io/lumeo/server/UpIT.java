@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// `lumeo up` and the commands as processes.
+/// `lumeo up` as a process. Commands run in this one, except those of a new user.
 @Execution(ExecutionMode.CONCURRENT)
 class UpIT {
   private static final int BLOCK = 4096;
@@ -29,11 +29,11 @@ class UpIT {
     directory = scratch.resolve("data");
   }
 
-  private LumeoProcess.Outcome lumeo(String command) throws Exception {
-    return LumeoProcess.run((command + " --dir " + directory).split(" "));
+  private LumeoProcess.Outcome lumeo(String command) {
+    return LumeoInProcess.run(command + " --dir DIR", directory);
   }
 
-  private void ok(String command, String output) throws Exception {
+  private void ok(String command, String output) {
     var outcome = lumeo(command);
     assertThat(outcome.output()).contains(output);
     assertThat(outcome.exitCode()).isZero();

@@ -160,9 +160,13 @@ public record DocPageRunner(Path scratch) {
           export %2$s="%3$s"
           exec %1$s "$@" >up.log
         fi
-        exec %1$s "$@"
+        exec %4$s "$@"
         """
-            .formatted(Launcher.path(), Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED));
+            .formatted(
+                Launcher.path(),
+                Launcher.OPTIONS_VARIABLE,
+                Launcher.SHORT_LIVED,
+                ScriptLauncher.in(bin)));
     Files.setPosixFilePermissions(lumeo, PosixFilePermissions.fromString("rwxr-xr-x"));
     return bin;
   }

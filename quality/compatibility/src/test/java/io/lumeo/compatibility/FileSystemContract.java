@@ -167,7 +167,7 @@ public record FileSystemContract(
 
   private ExternalTool.Result execute(String script) {
     return shell.apply(
-        "PATH='%s':$PATH:/usr/sbin p='%s'; v=${p}v\n%sset -x\n%s"
+        "PATH=$PATH:'%s':/usr/sbin p='%s'; v=${p}v\n%sset -x\n%s"
             .formatted(Path.of(Launcher.path()).getParent(), prefix, FUNCTIONS, script));
   }
 }

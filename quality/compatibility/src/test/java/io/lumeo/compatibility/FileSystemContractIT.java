@@ -83,7 +83,9 @@ class FileSystemContractIT {
 
   private Function<String, ExternalTool.Result> onHost(String variable, Path value) {
     return script ->
-        ExternalTool.named("env").run("-C", scratch, variable + "=" + value, "sh", "-ec", script);
+        ExternalTool.named("env")
+            .with("PATH", ScriptLauncher.searchPath(scratch) + ":" + System.getenv("PATH"))
+            .run("-C", scratch, variable + "=" + value, "sh", "-ec", script);
   }
 
   private static String configuration(Path directory, Map<String, String> host) {

@@ -183,11 +183,16 @@ public final class ExternalTool {
 
     /// Waits for the process to exit and returns its exit status.
     public int awaitEnd() {
+      if (!endsWithin(deadline)) {
+        throw new AssertionError("%s did not end: %s".formatted(line, output()));
+      }
+      return process.exitValue();
+    }
+
+    /// Waits for the process to exit, and returns whether it has.
+    public boolean endsWithin(Duration timeout) {
       try {
-        if (!process.waitFor(deadline.toNanos(), NANOSECONDS)) {
-          throw new AssertionError("%s did not end: %s".formatted(line, output()));
-        }
-        return process.exitValue();
+        return process.waitFor(timeout.toNanos(), NANOSECONDS);
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
         throw new AssertionError("interrupted while waiting for " + line, interrupted);

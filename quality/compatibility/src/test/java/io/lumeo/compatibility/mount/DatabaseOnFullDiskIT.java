@@ -2,9 +2,9 @@ package io.lumeo.compatibility.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.ScriptLauncher;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -98,7 +98,7 @@ class DatabaseOnFullDiskIT {
   void transactionsPauseAndResume(String disk, String volume, @TempDir Path scratch) {
     var result =
         ExternalTool.of(PrivateMountNamespace.with("--pid", "--mount-proc", "--kill-child"))
-            .with("PATH", Path.of(Launcher.path()).getParent() + ":" + System.getenv("PATH"))
+            .with("PATH", ScriptLauncher.searchPath(scratch) + ":" + System.getenv("PATH"))
             .with("LUMEO_DIR", scratch.resolve("disk/pool").toString())
             .with("DISK", disk)
             .with("VOLUME", volume)

@@ -2,9 +2,9 @@ package io.lumeo.compatibility.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.ScriptLauncher;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -61,7 +61,7 @@ class MountedDatabaseIT {
   void noTransactionIsLostWhenTheServerIsKilledAfterSnapshots(@TempDir Path scratch) {
     var result =
         ExternalTool.of(PrivateMountNamespace.with("--pid", "--mount-proc", "--kill-child"))
-            .with("PATH", Path.of(Launcher.path()).getParent() + ":" + System.getenv("PATH"))
+            .with("PATH", ScriptLauncher.searchPath(scratch) + ":" + System.getenv("PATH"))
             .with("LUMEO_DIR", scratch.resolve("pool").toString())
             .within(TestTimeouts.HANG)
             .run("env", "-C", scratch, "sh", "-ec", SCENARIO);

@@ -6,6 +6,7 @@ import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.compatibility.EncryptedVolumeScenario;
+import io.lumeo.compatibility.ScriptLauncher;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
@@ -336,7 +337,7 @@ class RemoteMountIT {
             scratch,
             "sh",
             "-ec",
-            FUNCTIONS.formatted(Path.of(Launcher.path()).getParent(), net) + script)
+            FUNCTIONS.formatted(ScriptLauncher.searchPath(scratch), net) + script)
         .expectSuccess()
         .stdout();
   }

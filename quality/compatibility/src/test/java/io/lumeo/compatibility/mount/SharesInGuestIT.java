@@ -1,5 +1,6 @@
 package io.lumeo.compatibility.mount;
 
+import io.lumeo.compatibility.ScriptLauncher;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateSamba;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
@@ -17,12 +18,8 @@ class SharesInGuestIT {
       """
       mkdir -p /dev/shm /mnt/bin /mnt/nfs /mnt/smb
       cd /mnt
-      cat >bin/lumeo <<'END'
-      #!/bin/sh
-      LUMEO_SUPERVISED=1 exec '%s' "$@"
-      END
-      chmod +x bin/lumeo
-      export PATH=/mnt/bin:$PATH LUMEO_DIR=/mnt/pool LUMEO_JAVA_OPTIONS='%s' JAVA_HOME='%s'
+      ln -s '%s' bin/lumeo
+      export LUMEO_SUPERVISED=1 PATH=/mnt/bin:$PATH LUMEO_DIR=/mnt/pool LUMEO_JAVA_OPTIONS='%s' JAVA_HOME='%s'
       await() { until eval "$1"; do sleep 0.5; done; }
       says() { text=$1; shift; "$@" >said 2>&1 || true; cat said >&2; grep -q -e "$text" said; }
       as() { user=$1; shift; setpriv --reuid "$user" --regid "$user" --clear-groups "$@"; }
@@ -112,7 +109,7 @@ class SharesInGuestIT {
                   + PrivateSamba.addUser("alice")
                   + PrivateSamba.addUser("bob")
                   + SET_UP.formatted(
-                      Launcher.path(), Launcher.IN_GUEST, System.getProperty("java.home"))
+                      ScriptLauncher.target(), Launcher.IN_GUEST, System.getProperty("java.home"))
                   + SCENARIO,
               Duration.ofMinutes(15))
           .expectSuccess();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.compatibility.EncryptedVolumeScenario;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.filesystem.LuksHeader;
+import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.Launcher;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -247,8 +249,8 @@ class EncryptedVolumeIT {
   }
 
   private ExternalTool.Result run(String line) {
-    return LumeoUpProcess.brief()
-        .with("LUMEO_DIR", scratch + "/pool")
-        .run((Object[]) line.replace("%s", scratch.toString()).split(" ", -1));
+    return InProcessCli.runWith(
+        Map.of("LUMEO_DIR", scratch + "/pool"),
+        (Object[]) line.replace("%s", scratch.toString()).split(" ", -1));
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.compatibility.ScriptLauncher;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
@@ -61,14 +62,16 @@ class MountByNbdClientIT {
             """
             busybox ifconfig lo up
             mount --bind /bin/false "$(command -v qemu-storage-daemon)"
-            mkdir -p /mnt/vol0 /dev/shm
+            mkdir -p /mnt/vol0 /dev/shm /run/bin
+            ln -s '%s' /run/bin/lumeo
             cat >/run/lumeo <<'SCRIPT'
             #!/bin/sh
-            LUMEO_SUPERVISED=1 LUMEO_JAVA_OPTIONS='%s' exec '%s' "$@"
+            cd /run
+            LUMEO_SUPERVISED=1 LUMEO_JAVA_OPTIONS='%s' exec /run/bin/lumeo "$@"
             SCRIPT
             chmod +x /run/lumeo
             """
-                .formatted(Launcher.IN_GUEST, Launcher.path()))
+                .formatted(ScriptLauncher.target(), Launcher.IN_GUEST))
         .expectSuccess();
   }
 
@@ -97,7 +100,10 @@ class MountByNbdClientIT {
   }
 
   private String lumeo(String words) {
-    return guest.shell("/run/lumeo " + words + " --dir /run/pool").expectSuccess().stdout();
+    return guest
+        .shell("export PATH=/run:$PATH LUMEO_DIR=/run/pool; lumeo " + words)
+        .expectSuccess()
+        .stdout();
   }
 
   /// Runs a script while fio writes and verifies new blocks without flushing, until its first
@@ -273,7 +279,7 @@ class MountByNbdClientIT {
             """)
         .expectSuccess();
     // "Not found", unless the plain umount has not released the attachment yet.
-    assertThat(guest.shell("/run/lumeo volume umount vol0 --dir /run/pool").exit()).isIn(0, 3);
+    lumeo("volume umount vol0 || [ $? = 3 ]");
     guest.shell("test -e /sys/block/nbd1000/pid && nbd-client -d /dev/nbd1000").expectSuccess();
   }
 
