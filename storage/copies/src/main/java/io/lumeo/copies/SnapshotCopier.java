@@ -393,6 +393,10 @@ public final class SnapshotCopier {
         }
       }
       tags.addAll(VolumeTags.ofContent(proposal.snapshot().tags()));
+      tags.removeIf(tag -> VolumeTags.sourceSequenceIn(List.of(tag)).isPresent());
+      Timeline.originalSequenceOf(proposal.snapshot())
+          .map(VolumeTags::sourceSequence)
+          .ifPresent(tags::add);
       return begin(beginCopyChange(request, proposal, tags));
     }
 

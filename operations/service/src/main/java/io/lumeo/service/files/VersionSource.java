@@ -1,8 +1,15 @@
 package io.lumeo.service.files;
 
 import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.policies.SnapshotTags;
 import io.lumeo.service.backup.BackupImageReader;
 import io.lumeo.service.backup.SnapshotImageReader;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.ReplicaTags;
+import io.lumeo.storage.naming.Timeline;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
 
 /// A snapshot, copy or backup to search.
 sealed interface VersionSource {
@@ -11,8 +18,32 @@ sealed interface VersionSource {
   /// The UUID of the original snapshot. Sources with the same one have the same content.
   String content();
 
+  /// When the original snapshot was taken.
+  Moment moment();
+
+  /// A date of whole seconds, and the original's place among the snapshots of that second.
+  record Moment(Instant date, Optional<Long> sequence) {
+    static Moment of(Volume snapshot) {
+      // A receiver moves the dates of one second apart, and keeps the true one as that of the run.
+      var run = SnapshotTags.run(snapshot.tags());
+      return new Moment(
+          run != null && ReplicaTags.senderIn(snapshot.tags()).isPresent()
+              ? run.scheduledAt()
+              : Objects.requireNonNull(snapshot.createdAt()),
+          Timeline.originalSequenceOf(snapshot));
+    }
+
+    boolean isAfter(Moment other) {
+      long seconds = date.getEpochSecond() - other.date.getEpochSecond();
+      return seconds == 0 && sequence.isPresent() && other.sequence.isPresent()
+          ? sequence.get() > other.sequence.get()
+          : seconds > 0;
+    }
+  }
+
   /// A snapshot or a copy.
-  record Snapshot(FileHistory.VersionPlace place, String content, SnapshotImageReader reader)
+  record Snapshot(
+      FileHistory.VersionPlace place, String content, Moment moment, SnapshotImageReader reader)
       implements VersionSource {}
 
   /// A backup.
@@ -21,6 +52,11 @@ sealed interface VersionSource {
     @Override
     public String content() {
       return backup.snapshotUuid();
+    }
+
+    @Override
+    public Moment moment() {
+      return new Moment(backup.takenAt(), Optional.ofNullable(backup.sequence()));
     }
   }
 }

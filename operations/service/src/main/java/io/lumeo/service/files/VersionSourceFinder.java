@@ -196,9 +196,11 @@ final class VersionSourceFinder implements Closeable {
             : names.inventory().volumes().stream()
                 .filter(it -> VolumeTags.copySourceIn(it.tags()).isPresent())
                 .filter(it -> uuids.contains(it.origin()));
-    copies
-        .filter(copy -> SnapshotSelector.isReadable(copy) && !known.contains(copy.uuid()))
-        .forEach(copy -> add(system, names, place, copy));
+    var added =
+        copies.filter(copy -> SnapshotSelector.isReadable(copy) && !known.contains(copy.uuid()));
+    for (var copy : Timeline.ofSnapshots(added.toList()).oldestFirst()) {
+      add(system, names, place, copy);
+    }
   }
 
   private void add(
@@ -218,6 +220,7 @@ final class VersionSourceFinder implements Closeable {
           new VersionSource.Snapshot(
               found,
               original.orElse(snapshot.uuid()),
+              VersionSource.Moment.of(snapshot),
               new SnapshotImageReader(system.host(), snapshot, found.address().toString())));
     }
   }
@@ -243,7 +246,7 @@ final class VersionSourceFinder implements Closeable {
     }
   }
 
-  /// Only dates can place the others among the first sources.
+  /// Their moments place the others among the first sources.
   ///
   /// @param ordered the number of sources whose order is known
   private List<List<VersionSource>> group(int ordered) {
@@ -257,7 +260,7 @@ final class VersionSourceFinder implements Closeable {
         int at = states.size();
         while (at > 0
             && (i >= ordered || source.place().kind() != PlaceKind.SNAPSHOT)
-            && takenAt(states.get(at - 1)).isAfter(takenAt(state))) {
+            && states.get(at - 1).getFirst().moment().isAfter(source.moment())) {
           at--;
         }
         states.add(at, state);

@@ -192,6 +192,7 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
         tags.add(tag);
       }
     }
+    VolumeTags.sourceSequenceIn(change.tags()).map(VolumeTags::sourceSequence).ifPresent(tags::add);
     var volume = VolumeTags.copiedVolumeIn(change.tags()).orElse(change.origin());
     tags.add(VolumeTags.copiedFrom(sender, sender + "/" + volume));
     tags.add(ReplicaTags.received(sender));

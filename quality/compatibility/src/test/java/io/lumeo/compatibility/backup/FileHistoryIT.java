@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,11 +48,9 @@ class FileHistoryIT {
     edit("mkdir docs");
     put("docs/Plan.txt", "first");
     snapshot("a");
-    awaitNextSecond();
     rig.ok("backup create v@a REPO");
     put("docs/Plan.txt", "the second");
     snapshot("b");
-    awaitNextSecond();
     var offsite = directory.resolve("offsite");
     rig.ok("snapshot copy v@b " + offsite);
     put("other", "unrelated");
@@ -90,6 +87,37 @@ class FileHistoryIT {
     Files.move(offsite, directory.resolve("unplugged"));
     assertThat(rig.lumeo("snapshot history v /docs/Plan.txt").expectSuccess().stderr())
         .contains("skipped " + offsite);
+  }
+
+  /// The snapshots are taken first, so that several have the same date.
+  @SeededTest(seeds = 2)
+  void snapshotsOfOneSecondKeepTheirOrderInAnyPlace(Random random) throws IOException {
+    int count = 8;
+    var expected = new ArrayList<String>();
+    for (int i = 0; i < count; i++) {
+      put("file", "x".repeat(i + 1));
+      snapshot("s" + i);
+      expected.add("/file %d v@s%d v@s%2$d null".formatted(i + 1, i));
+    }
+    var deleted = new StringBuilder();
+    for (int i = 0; i < count - 1; i++) {
+      var commands =
+          List.of(
+              "backup create %s REPO",
+              "snapshot copy %s " + directory.resolve("one"),
+              "snapshot copy %s " + directory.resolve("two"));
+      int place = random.nextInt(i == 0 ? commands.size() : commands.size() + 1);
+      if (place < commands.size()) {
+        rig.ok(commands.get(place).formatted("v@s" + i));
+        deleted.append(" v@s").append(i);
+      }
+    }
+    for (var pool : List.of("one", "two")) { // to move the holds
+      rig.ok("snapshot copy v@s%d %s".formatted(count - 1, directory.resolve(pool)));
+    }
+    rig.ok("snapshot delete --now --yes" + deleted);
+
+    assertThat(versions("history v /file")).isEqualTo(expected);
   }
 
   @SeededTest(seeds = 1)
@@ -182,12 +210,6 @@ class FileHistoryIT {
   private void snapshot(String name) throws IOException {
     rig.write(0, Files.readAllBytes(fileSystem));
     rig.ok("snapshot create v@" + name);
-  }
-
-  /// Once a snapshot is deleted, its copies and backups are ordered by dates of whole seconds.
-  private static void awaitNextSecond() {
-    long second = Instant.now().getEpochSecond();
-    Awaitility.await().until(() -> Instant.now().getEpochSecond() > second);
   }
 
   private List<String> versions(String command) throws IOException {

@@ -63,6 +63,14 @@ public final class Timeline<T> {
         .filter(_ -> VolumeTags.copySourceIn(snapshot.tags()).isEmpty());
   }
 
+  /// The [sequence][#sequenceOf] of a snapshot, or of the one that it is a copy of. A recovered
+  /// volume begins its sequence again, so this orders only snapshots of the same date.
+  public static Optional<Long> originalSequenceOf(Volume snapshot) {
+    return VolumeTags.copySourceIn(snapshot.tags()).isPresent()
+        ? VolumeTags.sourceSequenceIn(snapshot.tags())
+        : sequenceOf(snapshot);
+  }
+
   /// Whether a snapshot was created before another of the same volume.
   public static boolean isOlder(Volume snapshot, Volume other) {
     return !ofSnapshots(List.of(snapshot, other))

@@ -90,6 +90,7 @@ public final class VolumeTags {
   private static final String CREATED = "lumeo.created=";
   private static final String IDENTITY = "lumeo.id=";
   private static final String SEQUENCE = "lumeo.sequence=";
+  private static final String SOURCE_SEQUENCE = "lumeo.source-sequence=";
   private static final String TRASH = "lumeo.trash=";
   private static final String TRASH_UNTIL = "lumeo.trash-until=";
   private static final String HOLD = "lumeo.hold=";
@@ -124,9 +125,21 @@ public final class VolumeTags {
 
   /// The number in the tag of [#sequence].
   public static Optional<Long> sequenceIn(Collection<String> tags) {
-    return valueOf(SEQUENCE, tags)
-        .filter(number -> NUMBER.matcher(number).matches())
-        .map(Long::valueOf);
+    return numberOf(SEQUENCE, tags);
+  }
+
+  /// The tag of a copy that records the [sequence][Timeline#sequenceOf] of the original snapshot.
+  public static String sourceSequence(long number) {
+    return SOURCE_SEQUENCE + number;
+  }
+
+  /// The number in the tag of [#sourceSequence].
+  public static Optional<Long> sourceSequenceIn(Collection<String> tags) {
+    return numberOf(SOURCE_SEQUENCE, tags);
+  }
+
+  private static Optional<Long> numberOf(String key, Collection<String> tags) {
+    return valueOf(key, tags).filter(NUMBER.asMatchPredicate()).map(Long::valueOf);
   }
 
   /// The tag of the replacement that a rollback creates for the volume or snapshot with this uuid.
