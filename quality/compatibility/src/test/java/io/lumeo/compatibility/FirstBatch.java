@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 /// core, and classes for the other core, which they share with the static analysis.
 ///
 /// Those must not boot a guest, which could be pinned to the same core. Together they should take
-/// no longer than [MachineLifeIT].
+/// longer than [MachineLifeIT], and some should be short, so that no core is idle at the end.
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("first-batch")

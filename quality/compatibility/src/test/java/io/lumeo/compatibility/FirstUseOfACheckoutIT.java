@@ -13,6 +13,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// The checkout is a copy, and [StockMachineIT] builds one for real. Here, Maven is a stub that
 /// counts its calls. Tests that only count builds also stub Java.
+@FirstBatch
 @Tag("bin")
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
@@ -64,8 +66,15 @@ class FirstUseOfACheckoutIT {
     }
     for (var module : modules().values()) {
       if (Files.exists(module.resolve("src"))) {
+        // One Java file of each source tree is enough.
+        var trees = new HashSet<Path>();
         try (var files = Files.walk(module.resolve("src"))) {
-          files.filter(Files::isRegularFile).forEach(sources::add);
+          files
+              .filter(Files::isRegularFile)
+              .filter(file ->
+                  !file.toString().endsWith(".java")
+                      || trees.add(module.relativize(file).subpath(0, 2)))
+              .forEach(sources::add);
         }
       }
       try (var files = Files.list(module)) { // the POM and the npm files

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `bin/lumeo` and `dev` with missing prerequisites, using a PATH that contains only the
 /// programs that a test adds.
+@FirstBatch
 @Tag("readme")
 class ScriptsIT {
   @TempDir Path scratch;

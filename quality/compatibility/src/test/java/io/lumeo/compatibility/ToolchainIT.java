@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `packaging/toolchain/setup` on a machine that has only the programs that a test adds. The
 /// archives are stubs on a local web server. [StockMachineIT] uses the real tools.
+@FirstBatch
 @Tag("bin")
 class ToolchainIT {
   private static final String PRELUDE =

@@ -3,6 +3,7 @@ package io.lumeo.compatibility.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Copies and moves a pool, and swaps its backup disk, with the commands of a user.
+@FirstBatch
 @Tag("copies")
 @Tag("agent")
 @Tag("service")

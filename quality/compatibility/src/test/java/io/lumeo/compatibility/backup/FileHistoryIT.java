@@ -3,6 +3,7 @@ package io.lumeo.compatibility.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.json.Json;
+import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Finds, compares and restores the files in snapshots, copies and backups, with the kernel.
+@FirstBatch
 @Tag("copies")
 @Tag("host")
 @Tag("service")

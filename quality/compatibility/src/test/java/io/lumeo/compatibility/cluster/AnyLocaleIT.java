@@ -7,6 +7,7 @@ import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.server.Main;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs Lumeo without a locale, as cron and containers do. Needs root.
+@FirstBatch
 @Tag("bin")
 @Tag("server")
 class AnyLocaleIT {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.NbdClient;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// The holders of a pool's volume, with QEMU's NBD client as the guest. `HolderModelTest` has the
 /// random sequences.
+@FirstBatch
 @Tag("host")
 @Tag("service")
 @Tag("nbd")
