@@ -1,5 +1,6 @@
 package io.lumeo.service.files;
 
+import io.lumeo.configuration.settings.SenderSettings;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.service.backup.BackupImageReader;
@@ -24,10 +25,11 @@ sealed interface VersionSource {
   /// A date of whole seconds, and the original's place among the snapshots of that second.
   record Moment(Instant date, Optional<Long> sequence) {
     static Moment of(Volume snapshot) {
-      // A receiver moves the dates of one second apart, and keeps the true one as that of the run.
+      // A receiver moves the dates of one second apart, and keeps the true one as that of its run.
       var run = SnapshotTags.run(snapshot.tags());
+      var receiversPolicy = ReplicaTags.senderIn(snapshot.tags()).map(SenderSettings::policyId);
       return new Moment(
-          run != null && ReplicaTags.senderIn(snapshot.tags()).isPresent()
+          run != null && receiversPolicy.equals(Optional.of(run.policy()))
               ? run.scheduledAt()
               : Objects.requireNonNull(snapshot.createdAt()),
           Timeline.originalSequenceOf(snapshot));

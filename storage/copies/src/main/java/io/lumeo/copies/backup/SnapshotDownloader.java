@@ -205,6 +205,7 @@ public final class SnapshotDownloader {
                     VolumeTags.content(identity(backup.tree()))));
     Optional.ofNullable(image.metadata().luksHeaderBytes())
         .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
+    Optional.ofNullable(backup.sequence()).map(VolumeTags::sourceSequence).ifPresent(tags::add);
     if (backup.crashConsistent()) {
       tags.add(VolumeTags.CRASH_CONSISTENT);
     }
