@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
-import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -19,8 +17,8 @@ import java.util.function.Function;
 ///
 /// @param column the storage's title in that table
 /// @param prefix of the addresses of its volumes
-/// @param shell runs a script with `sh -e` as root, in a directory that it keeps, with the
-///   storage's configuration as the default
+/// @param shell runs a script with `sh -e` as root, in a directory that it keeps, with `lumeo` on
+///   the path and the storage's configuration as the default
 public record FileSystemContract(
     String column, String prefix, Function<String, ExternalTool.Result> shell) {
 
@@ -167,7 +165,6 @@ public record FileSystemContract(
 
   private ExternalTool.Result execute(String script) {
     return shell.apply(
-        "PATH=$PATH:'%s':/usr/sbin p='%s'; v=${p}v\n%sset -x\n%s"
-            .formatted(Path.of(Launcher.path()).getParent(), prefix, FUNCTIONS, script));
+        "PATH=$PATH:/usr/sbin p='%s'; v=${p}v\n%sset -x\n%s".formatted(prefix, FUNCTIONS, script));
   }
 }

@@ -75,8 +75,12 @@ class FileSystemContractIT {
               "here:vg/thin/",
               script ->
                   guest.rig.shell(
-                      "cd /run/work; export LUMEO_CONFIG=$PWD/lvm.yaml %s='%s'\n%s"
-                          .formatted(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED, script)))
+                      "cd /run/work; export PATH='%s':$PATH LUMEO_CONFIG=$PWD/lvm.yaml %s='%s'\n%s"
+                          .formatted(
+                              Path.of(Launcher.path()).getParent(),
+                              Launcher.OPTIONS_VARIABLE,
+                              Launcher.SHORT_LIVED,
+                              script)))
           .run();
     }
   }

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/// A real `lumeo up` process in its own directory. Other commands run in the test's process,
-/// because JVM startup costs more than most of them. Closing unmounts remaining mounts and stops
-/// the server.
+/// `lumeo up` in another process, and in its own directory. Other commands run in the test's
+/// process, because JVM startup costs more than most of them. Closing unmounts remaining mounts,
+/// and then stops a server whose JVM can be reused, or kills another.
 public final class LumeoUpProcess implements AutoCloseable {
   /// A server that takes longer to stop at the end of a test only loses its JVM.
   private static final Duration STOP_AT_CLOSE = Duration.ofSeconds(15);
@@ -103,7 +103,7 @@ public final class LumeoUpProcess implements AutoCloseable {
     mounted.remove(name);
   }
 
-  /// Stops the server with SIGTERM, and waits until it has exited.
+  /// Stops the server with SIGTERM, and waits until it has closed its pool.
   public void stop() {
     ProcessHandle.of(server.pid()).ifPresent(ProcessHandle::destroy);
     server.awaitEnd();

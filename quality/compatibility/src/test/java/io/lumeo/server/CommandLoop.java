@@ -72,7 +72,8 @@ final class CommandLoop {
   }
 
   private int run(StopSignal stop) throws IOException {
-    var terminated = Files.readString(directory.resolve("arguments")).split("\0", -1);
+    // The program's name comes first, and each word ends with a zero.
+    var words = Files.readString(directory.resolve("arguments")).split("\0", -1);
     // New streams, because they buffer input and remember errors.
     System.setIn(new FileInputStream(FileDescriptor.in));
     System.setOut(
@@ -82,7 +83,7 @@ final class CommandLoop {
         LumeoCommand.run(
             console,
             Main.entries(ProcessEnvironment.real(), console, stop),
-            LumeoCommand.expandArguments(Arrays.copyOf(terminated, terminated.length - 1)));
+            LumeoCommand.expandArguments(Arrays.copyOfRange(words, 1, words.length - 1)));
     console.out().flush();
     return exitCode;
   }

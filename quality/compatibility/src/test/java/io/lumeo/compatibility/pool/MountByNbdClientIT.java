@@ -226,9 +226,10 @@ class MountByNbdClientIT {
         sh up
         """);
 
+    // A JVM that waits for reuse would keep its copy of the mount.
     guest
         .shell(
-            "unshare --mount sh -ec 'mount -t tmpfs none /run/lumeo-attachments; /run/lumeo volume detach vol0 --force --yes --dir /run/pool'")
+            "unshare --mount sh -ec 'mount -t tmpfs none /run/lumeo-attachments; /run/lumeo volume detach vol0 --force --yes --dir /run/pool; rm -rf /run/bin/lumeo.jvms'")
         .expectSuccess();
 
     assertThat(guest.shell("dd if=/dev/nbd1000 of=/dev/null count=1 iflag=direct").stderr())

@@ -16,8 +16,7 @@ public final class Launcher {
   /// tenth of its time, and the tests' own JVMs have done that. The thresholds are a command's.
   private static final String QUICK_START =
       "-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
-          + " -XX:Tier3InvocationThreshold=2000 -XX:Tier3MinInvocationThreshold=1000 -XX:Tier3CompileThreshold=20000"
-          + " -Djfr.unsupported.vm=true";
+          + " -XX:Tier3InvocationThreshold=2000 -XX:Tier3MinInvocationThreshold=1000 -XX:Tier3CompileThreshold=20000";
 
   /// JVM options for a short-lived process that needs no strong password hashing.
   public static final String SHORT_LIVED =
