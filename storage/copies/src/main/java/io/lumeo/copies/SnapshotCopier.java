@@ -395,8 +395,7 @@ public final class SnapshotCopier {
       tags.addAll(VolumeTags.ofContent(proposal.snapshot().tags()));
       tags.removeIf(tag -> VolumeTags.sourceSequenceIn(List.of(tag)).isPresent());
       Timeline.originalSequenceOf(proposal.snapshot())
-          .map(VolumeTags::sourceSequence)
-          .ifPresent(tags::add);
+          .ifPresent(sequence -> tags.add(VolumeTags.sourceSequence(sequence)));
       return begin(beginCopyChange(request, proposal, tags));
     }
 

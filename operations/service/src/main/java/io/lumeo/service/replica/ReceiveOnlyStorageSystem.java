@@ -192,7 +192,8 @@ record ReceiveOnlyStorageSystem(StorageSystem system, String sender, InstantSour
         tags.add(tag);
       }
     }
-    VolumeTags.sourceSequenceIn(change.tags()).map(VolumeTags::sourceSequence).ifPresent(tags::add);
+    VolumeTags.sourceSequenceIn(change.tags())
+        .ifPresent(sequence -> tags.add(VolumeTags.sourceSequence(sequence)));
     var volume = VolumeTags.copiedVolumeIn(change.tags()).orElse(change.origin());
     tags.add(VolumeTags.copiedFrom(sender, sender + "/" + volume));
     tags.add(ReplicaTags.received(sender));

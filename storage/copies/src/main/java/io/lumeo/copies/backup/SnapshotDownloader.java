@@ -205,7 +205,8 @@ public final class SnapshotDownloader {
                     VolumeTags.content(identity(backup.tree()))));
     Optional.ofNullable(image.metadata().luksHeaderBytes())
         .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
-    Optional.ofNullable(backup.sequence()).map(VolumeTags::sourceSequence).ifPresent(tags::add);
+    Optional.ofNullable(backup.sequence())
+        .ifPresent(sequence -> tags.add(VolumeTags.sourceSequence(sequence)));
     if (backup.crashConsistent()) {
       tags.add(VolumeTags.CRASH_CONSISTENT);
     }
