@@ -13,10 +13,9 @@ public final class Launcher {
   public static final String OPTIONS_VARIABLE = "LUMEO_JAVA_OPTIONS";
 
   /// A short process gains nothing from C2 or from compiling ahead. Verifying its bytecode takes a
-  /// tenth of its time, and the tests' own JVMs have done that. The thresholds are a command's.
+  /// tenth of its time, and the tests' own JVMs have done that.
   private static final String QUICK_START =
-      "-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
-          + " -XX:Tier3InvocationThreshold=2000 -XX:Tier3MinInvocationThreshold=1000 -XX:Tier3CompileThreshold=20000";
+      "-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
 
   /// JVM options for a short-lived process that needs no strong password hashing.
   public static final String SHORT_LIVED =
