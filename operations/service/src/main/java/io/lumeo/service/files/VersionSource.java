@@ -28,18 +28,19 @@ sealed interface VersionSource {
       // A receiver moves the dates of one second apart, and keeps the true one as that of its run.
       var run = SnapshotTags.run(snapshot.tags());
       var receiversPolicy = ReplicaTags.senderIn(snapshot.tags()).map(SenderSettings::policyId);
-      return new Moment(
-          run != null && receiversPolicy.equals(Optional.of(run.policy()))
-              ? run.scheduledAt()
-              : Objects.requireNonNull(snapshot.createdAt()),
-          Timeline.originalSequenceOf(snapshot));
+      var date = Objects.requireNonNull(snapshot.createdAt());
+      if (run != null && receiversPolicy.equals(Optional.of(run.policy()))) {
+        date = run.scheduledAt();
+      }
+      return new Moment(date, Timeline.originalSequenceOf(snapshot));
     }
 
     boolean isAfter(Moment other) {
       long seconds = date.getEpochSecond() - other.date.getEpochSecond();
-      return seconds == 0 && sequence.isPresent() && other.sequence.isPresent()
-          ? sequence.get() > other.sequence.get()
-          : seconds > 0;
+      if (seconds == 0 && sequence.isPresent() && other.sequence.isPresent()) {
+        return sequence.get() > other.sequence.get();
+      }
+      return seconds > 0;
     }
   }
 
